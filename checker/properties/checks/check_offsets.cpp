@@ -59,7 +59,7 @@ class Checker {
       const bool staged = write.commit->txn != kNone && write.commit->state == Sent::ok;
       life.staged_by = std::max(life.staged_by, staged ? write.commit->end_ns : kForever);
       life.write = &write;
-      life.repeated |= may_have_retried(scope_, *write.commit);
+      life.repeated |= write.commit->txn == kNone && may_have_retried(scope_, *write.commit);
       ++life.writes;
     }
     sweep();

@@ -129,39 +129,39 @@ class Pipeline {
     // Either transaction may be the one that a late request ended before its offsets were in it.
     excuse(second.output, finding);
     if (finding.because == Cause::matrix) excuse(first.output, finding);
-    const Delivery delivery = scope_.settings.delivery;
-    if (finding.because == Cause::matrix && (delivery == Delivery::at_most_once || delivery == Delivery::exactly_once))
-      excuse_late_commit(first, second, finding);
+    if (finding.because == Cause::matrix) excuse_late_commit(first, second, finding);
     add(finding);
   }
 
   // A commit that its client gave up can arrive after newer ones. The next owner then resumes from the older offset.
   void excuse_late_commit(const Made& one, const Made& other, Finding& finding) const {
+    const bool transactional = scope_.settings.delivery == Delivery::exactly_once;
+    if (!transactional && scope_.settings.delivery != Delivery::at_most_once) return;
     const auto [from_ns, to_ns] = std::minmax({index().record(one.ref).time_ns, index().record(other.ref).time_ns});
     for (const Gain& gain : journal_.gains) {
       if (gain.object != one.from.object || gain.at_ns < from_ns || gain.at_ns > to_ns || gain.first > one.from.offset) continue;
-      if (const OffsetCommit* late = late_commit_before(gain)) {
-        finding.because = late->txn == kNone ? Cause::late_commit : Cause::protocol_v1;
-        finding.cite({late->invoke, late->done, gain.gain});
+      if (const auto late = late_commit_before(gain, one.from, transactional)) {
+        finding.because = late->cause;
+        finding.cite({late->commit->invoke, late->commit->done, gain.gain});
         return;
       }
     }
   }
 
-  // The commit, if any, that may have arrived late and that names the first record of this owner.
-  const OffsetCommit* late_commit_before(const Gain& gain) const {
+  // The commit, if any, that names the first record of this owner and may have overwritten a commit of the input.
+  std::optional<LateCommit> late_commit_before(const Gain& gain, const Input& input, bool transactional) const {
     const Registers& registers = registers_of(scope_);
     const auto reg = registers.find({gain.group, gain.object});
-    if (reg == registers.end()) return nullptr;
-    const bool transactional = scope_.settings.delivery == Delivery::exactly_once;
+    const auto covers_input = [&](const Write& write) { return write.offset > input.offset && write.invoke_ns <= gain.read_ns; };
+    if (reg == registers.end() || std::ranges::none_of(reg->second.writes, covers_input)) return std::nullopt;
     const auto fits = [&](const OffsetCommit& commit) {
       return (commit.txn != kNone) == transactional && resumes_from(scope_, gain, commit);
     };
     for (const Write& write : reg->second.writes)
-      if (!transactional && write.end_ns == kForever && fits(*write.commit)) return write.commit;
+      if (!transactional && write.end_ns == kForever && fits(*write.commit)) return LateCommit{write.commit};
     for (const LateCommit& late : reg->second.late)
-      if (fits(*late.commit)) return late.commit;
-    return nullptr;
+      if (fits(*late.commit)) return late;
+    return std::nullopt;
   }
 
   void excuse(std::uint64_t output, Finding& finding) const {

@@ -165,9 +165,11 @@ TEST_CASE("transaction version 1: a late request may commit offsets before their
 }
 
 TEST_CASE("transaction version 1: a late offset commit of any attempt may become part of the next transaction") {
-  const auto skipped = [](int version, Type staged, bool next_commits = true) {
+  const auto skipped = [](int version, Type staged, bool next_commits = true, std::int64_t seconds_taken = 0) {
     Loop late;
-    late.init(1).begin(0).made(2, 0).put(2, 0, 1, 0).commit(1, kWho, 1, 0, staged).finish(0, false);
+    late.init(1).later(1).begin(0).made(2, 0).put(2, 0, 1, 0).commit(1, kWho, 1, 0, Type::invoke).later(seconds_taken);
+    late.recorder().offset_commit_done(late.now(), 1, 0, 1, staged);
+    late.finish(0, false);
     late.begin(1).finish(1, next_commits).init(2, "other").begin(0, 2).made(3, 0, 2).put(3, 2, 1, 0, 2).finish(0, false, Type::ok, 2).later(60);
     late.audit({{0, 0}, {1, 1}}, 2, true, 0).audit({{0, 2}, {2, 3}}, 4, true, 1).committed_in_the_end(1);
     late.data(0, 0, 1).marker(false, 1, 1).data(2, 2, 1, 0, 8).marker(false, 3, 1, 0, 8);
@@ -179,15 +181,17 @@ TEST_CASE("transaction version 1: a late offset commit of any attempt may become
   CHECK(skipped(2, Type::info) == 1);
   CHECK(skipped(1, Type::ok) == 1);
   CHECK(skipped(1, Type::info, false) == 1);
+  CHECK(skipped(1, Type::ok, true, 1) == 0);  // slow enough to have been retried
+  CHECK(skipped(2, Type::ok, true, 1) == 1);
 }
 
 TEST_CASE("transaction version 1: a copy of a retried offset commit may rewind a later transaction") {
-  const auto checked = [](int version, const char* kind, std::int64_t seconds_taken) {
+  const auto checked = [](int version, const char* kind, std::int64_t seconds_taken, Type staged = Type::ok) {
     const Membership next{"g", "b", "", 2};
     Loop late;
     late.init(1).gain(kWho).poll({{0, 0}}, 0, 1).poll({{1, 1}}, 0, 1).later(1);
     late.begin(0).made(2, 0).put(2, 0, 1, 0).commit(1, kWho, 1, 0, Type::invoke).later(seconds_taken);
-    late.recorder().offset_commit_done(late.now(), 1, 0, 1, Type::ok);
+    late.recorder().offset_commit_done(late.now(), 1, 0, 1, staged);
     late.finish(0).begin(1).made(3, 1).put(3, 2, 1, 1).commit(2, kWho, 1, 1).finish(1);
     late.later(30).gain(next).poll({{1, 1}}, 0, 1);
     late.begin(2).made(4, 1).put(4, 4, 1, 2).commit(2, next, 1, 2).finish(2).later(60);
@@ -196,13 +200,32 @@ TEST_CASE("transaction version 1: a copy of a retried offset commit may rewind a
     context.settings.transaction_version = version;
     context.settings.subscribe = true;
     const Verdict verdict = late.judge(context);
-    CHECK(status(verdict, "nonmonotonic-poll") == status(verdict, "input-processed-twice"));
+    if (staged == Type::ok) CHECK(status(verdict, "nonmonotonic-poll") == status(verdict, "input-processed-twice"));
     return status(verdict, "input-processed-twice");
   };
   CHECK(checked(1, "net.message", 1) == Standing::allowed);
   CHECK(checked(2, "net.message", 1) == Standing::violated);
   CHECK(checked(1, "net.message", 0) == Standing::violated);
   CHECK(checked(1, "proc.kill", 1) == Standing::violated);
+  CHECK(checked(1, "net.message", 0, Type::info) == Standing::allowed);
+  CHECK(checked(2, "net.message", 0, Type::info) == Standing::violated);
+}
+
+TEST_CASE("transaction version 1: a retried offset commit does not excuse the duplicate of a zombie") {
+  const Membership next{"g", "b", "", 2};
+  Loop zombie;
+  zombie.init(1).init(2, "other").gain(kWho).poll({{0, 0}}, 0, 1).poll({{1, 1}}, 0, 1).later(1);
+  zombie.begin(0).made(2, 0).put(2, 0, 1, 0).commit(1, kWho, 1, 0, Type::invoke).later(1);
+  zombie.recorder().offset_commit_done(zombie.now(), 1, 0, 1, Type::ok);
+  zombie.finish(0).later(30).begin(1).made(3, 1).put(3, 2, 1, 1);
+  zombie.later(1).gain(next, 2).poll({{1, 1}}, 0, 2);
+  zombie.begin(0, 2).made(4, 1, 2).put(4, 3, 1, 0, 2).commit(2, next, 2, 0).finish(0, true, Type::ok, 2);
+  zombie.commit(2, kWho, 1, 1).finish(1).later(60);
+  zombie.audit({{0, 0}, {1, 1}}, 2, true, 0).audit({{0, 2}, {2, 3}, {3, 4}}, 6, true, 1).committed_in_the_end(2);
+  Context context = with_fault(declared(Delivery::exactly_once), "net.message", 5);
+  context.settings.transaction_version = 1;
+  context.settings.subscribe = true;
+  CHECK(status(zombie.judge(context), "input-processed-twice") == Standing::violated);
 }
 
 TEST_CASE("at most once: a commit without a response may arrive late, and make the next owner repeat an input") {

@@ -49,7 +49,7 @@ bool fenced(const Scope& scope, const OffsetCommit& commit) {
 // A client retries by itself, so the response may be that of a second request, while a fault still holds the first. The
 // fault may be aimed at any API, because the requests behind a held one wait too.
 bool may_have_late_copy(const Scope& scope, const OffsetCommit& commit) {
-  return commit.state == Sent::ok && commit.end_ns > commit.invoke_ns + kSoonestRetryNs &&
+  return commit.state == Sent::ok && may_have_retried(scope, commit) &&
          scope.evidence.requests_held_between(commit.invoke_ns, commit.end_ns - kSoonestRetryNs);
 }
 
@@ -125,8 +125,7 @@ const Registers& registers_of(Scope& scope) {
 }
 
 bool may_have_retried(const Scope& scope, const OffsetCommit& commit) {
-  return commit.txn == kNone && commit.end_ns > commit.invoke_ns + kSoonestRetryNs &&
-         scope.evidence.troubled_between(commit.invoke_ns, commit.end_ns);
+  return commit.end_ns > commit.invoke_ns + kSoonestRetryNs && scope.evidence.troubled_between(commit.invoke_ns, commit.end_ns);
 }
 
 bool may_be_committed_later(const Scope& scope, const OffsetCommit& commit) {

@@ -32,7 +32,7 @@ struct Register {
 
 const Registers& registers_of(Scope& scope);
 
-// Whether the client may have sent the request of this plain commit more than once.
+// Whether the client may have sent the request of this commit more than once.
 bool may_have_retried(const Scope& scope, const OffsetCommit& commit);
 // Whether a later transaction of the same producer may have committed a late request for this offset.
 bool may_be_committed_later(const Scope& scope, const OffsetCommit& commit);
