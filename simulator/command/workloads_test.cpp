@@ -1,8 +1,9 @@
-// Registers a test workload, and checks that the command line accepts it, seeds select it, and its workers run.
+// How the simulator selects and runs workloads, and what it requires of their workers.
 #include <doctest/doctest.h>
 
 #include "simulator/command/arguments.h"
 #include "simulator/command/play.h"
+#include "simulator/scripts/play_test.h"
 #include "simulator/search/settings.h"
 #include "workloads/program/kinds.h"
 
@@ -47,6 +48,22 @@ TEST_CASE_FIXTURE(WithIdlers, "a registered workload can be named, generated and
   std::set<std::string> selected;
   for (std::uint64_t seed = 0; seed < 100; ++seed) selected.insert(draw_workload(Random(seed), ""));
   CHECK(selected.contains("idle"));
+}
+
+TEST_CASE("a partition may lack an owner after a static member restarts between two cooperative rebalances") {
+  passes("", R"yaml(
+seed: 43
+cluster:
+  set: {group.initial.rebalance.delay.ms: "0", offsets.topic.num.partitions: "1"}
+  network: {slow_in: 3, slow_max: 100ms}
+workload:
+  rate: 20
+  topics: [{name: t, partitions: 6, replication: 3}]
+  group: {assignor: cooperative-sticky, static_share: 1.0, crash_every_s: 1, back_after_s: 2, leave_every_s: 0, slow_every_s: 0, workers: 3}
+plan:
+  steps: [{when: 1500ms, do: proc.kill, on: group_coordinator, hold: 1s}]
+time: 4s
+)yaml");
 }
 
 }  // namespace

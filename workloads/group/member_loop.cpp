@@ -33,6 +33,7 @@ void MemberLoop::end(const std::string& why, bool leaving) {
   lives_.end(why);
   if (leaving) member_->leave();
   member_.reset();
+  restarted_ = true;
   lives_.stay_away();
 }
 
@@ -62,6 +63,13 @@ Status MemberLoop::round() {
   return {};
 }
 
+// A cooperative rebalance leaves a revoked partition without an owner until the member that lost it joins again. If a static
+// member restarts in between, it gets its stored assignment and no rebalance follows. Kafka behaves in the same way.
+bool MemberLoop::may_have_skipped_rebalance() const {
+  return static_ && restarted_ && member_ && member_->rebalances() <= 1 && !member_->settings().consumer_protocol &&
+         member_->settings().assignor == "cooperative-sticky";
+}
+
 // Where it can be demanded: every member is in the group, and every partition has an owner.
 bool MemberLoop::served() {
   auto& demands = context_.progress.demands;
@@ -69,8 +77,10 @@ bool MemberLoop::served() {
   demands->owned.erase(context_.index);
   if (member_ && member_->joined()) demands->owned[context_.index] = member_->owned().size();
   std::size_t owned = 0;
-  for (const auto& [member, partitions] : demands->owned) owned += partitions;
-  demands->all_owned |= std::cmp_equal(demands->owned.size(), group_.workers) && owned == context_.config.objects().size();
+  for (const auto& [member, count] : demands->owned) owned += count;
+  const std::size_t partitions = context_.config.objects().size();
+  demands->all_owned |= std::cmp_equal(demands->owned.size(), group_.workers) &&
+                        (owned == partitions || (owned < partitions && may_have_skipped_rebalance()));
   return demands->all_owned;
 }
 

@@ -22,6 +22,7 @@ class MemberLoop {
   Status come_up();
   Status round();
   void end(const std::string& why, bool leaving);
+  bool may_have_skipped_rebalance() const;
   bool served();
   bool chance(double share);
 
@@ -31,6 +32,7 @@ class MemberLoop {
   Lives lives_;
   Accidents departures_;
   bool static_ = false;
+  bool restarted_ = false;
   std::unique_ptr<GroupMember> member_;
 };
 
