@@ -273,6 +273,32 @@ TEST_CASE("a wiped voter counts for nothing: what only it acknowledges is not co
   CHECK_FALSE(cluster.member(wiped).disk.hard_state.blank);
 }
 
+TEST_CASE("half of an even number of voters are wiped: they stay blank, and elect neither themselves nor a stale voter") {
+  for (const int voters : {2, 4}) {
+    CAPTURE(voters);
+    Cluster cluster(voters);
+    cluster.pass(1s);
+    const NodeId leader = cluster.leader();
+    std::vector<NodeId> wiped;
+    for (const NodeId id : cluster.nodes())
+      if (id != leader) wiped.push_back(id);
+    const NodeId stale = voters == 4 ? wiped.back() : kNoNode;
+    std::erase(wiped, stale);
+    if (stale != kNoNode) cluster.crash(stale);
+    (void)commit_one(cluster, "kept");
+    cluster.crash(leader);
+    for (const NodeId id : wiped) {
+      cluster.crash(id);
+      cluster.wipe(id);
+      cluster.start(id);
+    }
+    if (stale != kNoNode) cluster.start(stale);
+    cluster.pass(10s);
+    CHECK(cluster.leader() == kNoNode);
+    for (const NodeId id : wiped) CHECK(cluster.member(id).disk.hard_state.blank);
+  }
+}
+
 TEST_CASE("voters of a new cluster are all blank: they elect a leader and stop being so") {
   Cluster cluster(3);
   for (const NodeId id : cluster.nodes()) {

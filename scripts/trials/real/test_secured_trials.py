@@ -126,6 +126,12 @@ def test_the_security_faults_take_effect(tmp_path, target, client):
 
 
 @pytest.mark.long
+def test_the_security_plan_passes_with_its_random_faults(tmp_path):
+    passes(tmp_path, "--plan", "security", "--time", "60s")
+    assert "rotate" in healed(tmp_path)
+
+
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("verb", "params", "setting"),
     [
