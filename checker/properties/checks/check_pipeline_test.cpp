@@ -81,6 +81,30 @@ TEST_CASE("at least once: nothing is skipped, twice is allowed") {
   CHECK(repeated.find("input-processed-twice")->count == 1);
 }
 
+TEST_CASE("input-skipped: not below a log start offset that a restart has lowered again") {
+  const auto skipped = [](std::initializer_list<const char*> faults, std::optional<Offset> traced_start, bool before_input = false) {
+    Loop loop;
+    loop.output(2, 1, 0).commit(2, kWho).later(60);
+    loop.audit({{0, 0}, {1, 1}}, 2, true, 0).audit({{0, 2}}, 1, true, 1).committed_in_the_end(2);
+    Context context = declared(Delivery::at_least_once);
+    for (const char* kind : faults)
+      context.faults.push_back(fault(1, "fault.begin", kind, {{"kind", kind}, {"targets", {"n2"}}, {"verified", true}}));
+    if (before_input) context.faults.push_back(fault(2, "fault.heal", "records.delete"));
+    if (traced_start) {
+      TraceEvent deletion = leader(2, 1, 0);
+      deletion.kind = "log.retention";
+      deletion.body.update({{"topic", "source"}, {"to", *traced_start}});
+      context.traces.push_back(deletion);
+    }
+    return status(loop.judge(context), "input-skipped");
+  };
+  CHECK(skipped({"records.delete", "proc.kill"}, 1) == Standing::held);
+  CHECK(skipped({"records.delete", "proc.kill"}, std::nullopt) == Standing::unknown);
+  CHECK(skipped({"records.delete", "proc.kill"}, std::nullopt, true) == Standing::violated);
+  CHECK(skipped({"records.delete", "proc.kill"}, 0) == Standing::violated);
+  CHECK(skipped({"records.delete"}, 1) == Standing::violated);
+}
+
 TEST_CASE("what was skipped is found however often it was read") {
   Loop skipped;
   for (int i = 0; i < 60; ++i) skipped.poll({{0, 0}, {1, 1}}, 0, static_cast<std::uint16_t>(100 + i));
