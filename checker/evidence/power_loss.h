@@ -8,10 +8,10 @@
 namespace ordeal::checker {
 
 bool is_power_failure(const FaultSpan& fault);
-bool is_unclean_stop(const FaultSpan& fault);  // a power failure or a kill
+bool is_unclean_stop(const FaultSpan& fault);
 
 // A replica is incomplete from a power failure until a leader adds it to the ISR again. Returns the times at which
-// every in-sync replica was incomplete, and at least `min_isr` replicas were incomplete or killed (KIP-966), each as
+// every in-sync replica was incomplete, and at least `min_isr` replicas had stopped uncleanly (KIP-966), each as
 // the begin of the latest power failure. Without a trace, `story` is null and every power failure counts.
 std::vector<std::uint64_t> total_power_losses(const PartitionStory* story, std::span<const FaultSpan> faults,
                                               std::size_t min_isr);
