@@ -66,5 +66,15 @@ time: 4s
 )yaml");
 }
 
+TEST_CASE("the ACL probe completes on a slow network") {
+  passes("", R"yaml(
+cluster:
+  set: {authorizer.class.name: org.apache.kafka.metadata.authorizer.StandardAuthorizer}
+  network: {slow_in: 6, slow_max: 310ms, split_in: 1}
+workload: {rate: 10}
+script: [{run: 6s}]
+)yaml");
+}
+
 }  // namespace
 }  // namespace ordeal::sim

@@ -19,6 +19,7 @@ constexpr std::size_t kUsers = 32;
 constexpr Duration kRevokeInterval = 2s;
 constexpr Duration kVisitInterval = 200ms;
 constexpr Duration kTimeout = 2s;
+constexpr Duration kRequiredTimeout = 20s;  // for calls that must succeed: a visit takes many round trips on a slow network
 constexpr std::string_view kGroup = "acl-probe";
 
 std::string user_name(std::size_t user) { return fmt::format("user{}", user); }
@@ -56,7 +57,7 @@ AclProbe::AclProbe(SimCluster& cluster, std::string topic)
 Status AclProbe::start() {
   std::vector acls{acl("*", AclPermission::allow, Operation::read, Resource::topic),
                    acl("*", AclPermission::allow, Operation::describe, Resource::cluster)};
-  const auto created = cluster_->result_of(*env_, create(std::move(acls), 1), "acls", 2 * kTimeout);
+  const auto created = cluster_->result_of(*env_, create(std::move(acls), 1, kRequiredTimeout), "acls", 2 * kRequiredTimeout);
   if (!created || !*created) return fail(Errc::timed_out, "the ACLs were not created");
   cluster_->run_for(kTimeout);  // until every broker has them
   env_->scheduler.spawn(revoke(), "revoke");
@@ -72,7 +73,7 @@ Status AclProbe::finish() {
     if (!cluster_->serving(node)) continue;  // another invariant reports that
     for (std::size_t user = 0; user < denials_.size(); ++user) {
       denials_[user].enforced_by.insert(node);
-      const auto visited = cluster_->result_of(*env_, visit(node, user), "probe", 2 * kTimeout);
+      const auto visited = cluster_->result_of(*env_, visit(node, user, kRequiredTimeout), "probe", 2 * kRequiredTimeout);
       if (!visited || !*visited)
         return fail(Errc::timed_out, fmt::format("the ACLs of node {} could not be tested", node));
     }
@@ -80,8 +81,8 @@ Status AclProbe::finish() {
   return {};
 }
 
-env::Task<Status> AclProbe::create(std::vector<wire::AclBinding> acls, NodeId node) {
-  const Instant deadline = env_->scheduler.now() + kTimeout;
+env::Task<Status> AclProbe::create(std::vector<wire::AclBinding> acls, NodeId node, Duration timeout) {
+  const Instant deadline = env_->scheduler.now() + timeout;
   const Endpoint to{node_host(node), kClientPort};
   const auto link = co_await channel::KafkaChannel::open(*env_, to, {}, deadline);
   if (!link) co_return fail(link.error());
@@ -97,7 +98,7 @@ env::Task<> AclProbe::revoke() {
   const std::vector<NodeId> nodes = cluster_->world().nodes();
   for (std::size_t round = 0; revoking_ && denials_.size() < kUsers; ++round) {
     std::vector acls{acl(user_name(denials_.size()), AclPermission::deny, Operation::all, Resource::topic)};
-    const Status created = co_await create(std::move(acls), nodes[round % nodes.size()]);
+    const Status created = co_await create(std::move(acls), nodes[round % nodes.size()], kTimeout);
     if (created && revoking_) {
       Denial& denial = denials_.emplace_back();
       for (const NodeId node : nodes) denial.incarnations[node] = cluster_->world().incarnation(node);
@@ -111,20 +112,20 @@ env::Task<> AclProbe::watch(NodeId node) {
     if (!denials_.empty()) {
       // Faults make visits fail, and finish() requires them to succeed.
       const std::size_t user = round % 2 == 0 ? denials_.size() - 1 : round / 2 % denials_.size();
-      [[maybe_unused]] const Status visited = co_await visit(node, user);
+      [[maybe_unused]] const Status visited = co_await visit(node, user, kTimeout);
     }
     co_await env_->scheduler.sleep_for(kVisitInterval);
   }
 }
 
-env::Task<Status> AclProbe::visit(NodeId node, std::size_t user) {
+env::Task<Status> AclProbe::visit(NodeId node, std::size_t user, Duration timeout) {
   const auto tls = env_->crypto->make_context({.trusted = {"truststore", "ca", ""}});
   if (!tls) co_return fail(tls.error());
   security::SecureNetwork network(*env_);
   network.use({*tls, "PLAIN", user_name(user), "secret"});
   if (cluster_->world().incarnation(node) != denials_[user].incarnations.at(node))
     denials_[user].enforced_by.insert(node);
-  const Instant deadline = env_->scheduler.now() + kTimeout;
+  const Instant deadline = env_->scheduler.now() + timeout;
   const Endpoint to{node_host(node), kSecurePort};
   const auto link = co_await channel::KafkaChannel::open(network.env(), to, {}, deadline);
   if (!link) co_return fail(link.error());

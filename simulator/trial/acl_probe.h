@@ -42,10 +42,10 @@ class AclProbe {
     Instant deadline;
   };
 
-  env::Task<Status> create(std::vector<wire::AclBinding> acls, NodeId node);
+  env::Task<Status> create(std::vector<wire::AclBinding> acls, NodeId node, Duration timeout);
   env::Task<> revoke();
   env::Task<> watch(NodeId node);
-  env::Task<Status> visit(NodeId node, std::size_t user);
+  env::Task<Status> visit(NodeId node, std::size_t user, Duration timeout);
   env::Task<Status> try_changes(Attempt attempt);
   env::Task<Result<bool>> try_fetch(Attempt attempt);  // returns whether it was denied
   env::Task<Status> try_discovery(Attempt attempt);
