@@ -57,13 +57,23 @@ bool number_reused(Index& index, const Partition& partition, const Send& send) {
          there->end_ns <= send.invoke_ns;
 }
 
+// A transaction coordinator that lost its log assigns producer epochs a second time. A partition then acknowledges a new
+// batch as a duplicate of one from before the power failure.
+bool epoch_reused(Index& index, const Partition& partition, const Send& send) {
+  const history::AuditBatch* batch = batch_at(partition, send.offset);
+  const Send* there = sender_at(index, send.object, send.offset);
+  return batch != nullptr && batch->transactional == history::Transactional::yes && there != nullptr &&
+         there->invoke_ns <= partition.durable_again_ns;
+}
+
 void check_missing(Index& index, const Partition& partition, std::uint64_t value, Send& send, bool start_fixed,
                    Findings& findings) {
   Finding finding{&kLostWrite, Cause::matrix, send.object, send.offset, -1, value, history::kNoValue};
   finding.from_ns = send.invoke_ns;
   finding.to_ns = send.end_ns;
   if (!start_fixed && may_be_deleted(partition, value, send.offset)) return;
-  if (send.invoke_ns > partition.durable_again_ns) finding.because = Cause::after_power_loss;
+  if (send.invoke_ns > partition.durable_again_ns && !epoch_reused(index, partition, send))
+    finding.because = Cause::after_power_loss;
   if (number_reused(index, partition, send)) {
     send.flags |= kNumberReused;
     finding.because = Cause::client_sequence;

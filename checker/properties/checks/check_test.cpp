@@ -75,6 +75,18 @@ TEST_CASE("lost-write: a power failure of all replicas does not explain the loss
   expect_violated(verdict, {"lost-write"});
   CHECK(verdict.find("lost-write")->violated == 1);
   CHECK(verdict.sentence.contains("sent after the last power failure"));
+
+  // The exception is a write that was acknowledged as a duplicate of a transactional batch from before the failure.
+  const auto acknowledged_at = [&](Offset offset, history::Transactional transactional) {
+    Script script;
+    script.send(0, 0).later(5).send(1, 1).send(2, offset).audit({{0, 0}, {1, 1}}, 2);
+    for (const Offset at : {0, 1})
+      script.recorder().audit_batch({0, at, at, 1, 7 + at, 0, 0, 1, history::ControlType::data, true, transactional});
+    return script.judge(context).find("lost-write")->status;
+  };
+  CHECK(acknowledged_at(0, history::Transactional::yes) == Standing::allowed);
+  CHECK(acknowledged_at(0, history::Transactional::no) == Standing::violated);
+  CHECK(acknowledged_at(1, history::Transactional::yes) == Standing::violated);
 }
 
 TEST_CASE("lost-write: acknowledged beyond the proven end") {
