@@ -47,9 +47,9 @@ bool is_power_failure(const FaultSpan& fault) {
 
 bool is_unclean_stop(const FaultSpan& fault) {
   // A broker also stops without a clean-shutdown marker when its disk fails, or when it runs out of memory.
-  static const std::set<std::string> kKinds{"proc.kill", "disk.eio", "disk.short_write", "disk.full", "memory.limit",
-                                            "node.amnesia", "node.rollback"};
-  return is_power_failure(fault) || (fault.acted() && kKinds.contains(fault.kind));
+  static const std::set<std::string> kinds{"proc.kill",    "disk.eio",     "disk.short_write", "disk.full",
+                                           "memory.limit", "node.amnesia", "node.rollback"};
+  return is_power_failure(fault) || (fault.acted() && kinds.contains(fault.kind));
 }
 
 std::vector<std::uint64_t> total_power_losses(const PartitionStory* story, std::span<const FaultSpan> faults,

@@ -41,7 +41,8 @@ TEST_CASE("a power failure of the last in-sync replica explains no loss while an
   const auto losses_after = [&](const char* kind) {
     return losses_with(alone, {power_cut_at(10, {1}), {.kind = kind, .nodes = {2}, .took_hold = true, .begin_ns = 12}});
   };
-  for (const char* kind : {"disk.eio", "disk.short_write", "disk.full", "memory.limit"}) CHECK(losses_after(kind) == Times{10});
+  for (const char* kind : {"disk.eio", "disk.short_write", "disk.full", "memory.limit"})
+    CHECK(losses_after(kind) == Times{10});
   for (const char* kind : {"disk.slow", "proc.pause", "proc.restart"}) CHECK(losses_after(kind).empty());
 }
 

@@ -19,7 +19,8 @@ constexpr std::size_t kUsers = 32;
 constexpr Duration kRevokeInterval = 2s;
 constexpr Duration kVisitInterval = 200ms;
 constexpr Duration kTimeout = 2s;
-constexpr Duration kRequiredTimeout = 20s;  // for calls that must succeed: a visit takes many round trips on a slow network
+// For calls that must succeed. A visit takes many round trips, and the network may be slow.
+constexpr Duration kRequiredTimeout = 20s;
 constexpr std::string_view kGroup = "acl-probe";
 
 std::string user_name(std::size_t user) { return fmt::format("user{}", user); }
@@ -57,7 +58,8 @@ AclProbe::AclProbe(SimCluster& cluster, std::string topic)
 Status AclProbe::start() {
   std::vector acls{acl("*", AclPermission::allow, Operation::read, Resource::topic),
                    acl("*", AclPermission::allow, Operation::describe, Resource::cluster)};
-  const auto created = cluster_->result_of(*env_, create(std::move(acls), 1, kRequiredTimeout), "acls", 2 * kRequiredTimeout);
+  const auto created =
+      cluster_->result_of(*env_, create(std::move(acls), 1, kRequiredTimeout), "acls", 2 * kRequiredTimeout);
   if (!created || !*created) return fail(Errc::timed_out, "the ACLs were not created");
   cluster_->run_for(kTimeout);  // until every broker has them
   env_->scheduler.spawn(revoke(), "revoke");
@@ -73,7 +75,8 @@ Status AclProbe::finish() {
     if (!cluster_->serving(node)) continue;  // another invariant reports that
     for (std::size_t user = 0; user < denials_.size(); ++user) {
       denials_[user].enforced_by.insert(node);
-      const auto visited = cluster_->result_of(*env_, visit(node, user, kRequiredTimeout), "probe", 2 * kRequiredTimeout);
+      const auto visited =
+          cluster_->result_of(*env_, visit(node, user, kRequiredTimeout), "probe", 2 * kRequiredTimeout);
       if (!visited || !*visited)
         return fail(Errc::timed_out, fmt::format("the ACLs of node {} could not be tested", node));
     }
