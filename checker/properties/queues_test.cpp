@@ -4,6 +4,7 @@
 #include <sstream>
 #include <utility>
 
+#include "checker/properties/test_deletion.h"
 #include "checker/properties/test_history.h"
 #include "workloads/history/export.h"
 #include "workloads/history/shares.h"
@@ -190,25 +191,18 @@ TEST_CASE("forgotten-record: unless its deliveries were, or may have been, used 
 }
 
 TEST_CASE("forgotten-record: not below a log start offset that a restart has lowered again") {
-  const auto skipped = [](std::initializer_list<const char*> faults, std::optional<Offset> traced_start) {
+  const auto skipped = [](const testing::Deletion& deletion) {
     Queue queue;
-    queue.get(7, 1, 1).ack(7, 1, accept);
-    for (const char* kind : faults) {
-      const nlohmann::json body{{"kind", kind}, {"targets", {"n2"}}, {"verified", true}};
-      queue.context.faults.push_back(testing::fault(1, "fault.begin", kind, body));
-    }
-    if (traced_start) {
-      TraceEvent deletion = testing::leader(2, 1, 0);
-      deletion.kind = "log.retention";
-      deletion.body["to"] = *traced_start;
-      queue.context.traces.push_back(deletion);
-    }
-    return queue.of("forgotten-record");
+    deletion.add_to(queue.context, "t");
+    return queue.get(7, 1, 1).ack(7, 1, accept).of("forgotten-record");
   };
-  CHECK(skipped({"records.delete", "proc.kill"}, 1) == Standing::held);
-  CHECK(skipped({"records.delete", "proc.kill"}, std::nullopt) == Standing::unknown);
-  CHECK(skipped({"records.delete", "proc.kill"}, 0) == Standing::violated);
-  CHECK(skipped({"records.delete"}, 1) == Standing::violated);
+  CHECK(skipped({{"records.delete", "proc.kill"}, 1}) == Standing::held);
+  CHECK(skipped({{"records.delete", "proc.kill"}, 0}) == Standing::violated);
+  CHECK(skipped({{"records.delete"}, 1}) == Standing::violated);
+  for (const char* stop : {"proc.kill", "disk.eio"}) {
+    CHECK(skipped({{"records.delete", stop}, std::nullopt}) == Standing::unknown);
+    CHECK(skipped({{"records.delete", stop}, std::nullopt, true}) == Standing::violated);
+  }
 }
 
 TEST_CASE("forgotten-record: past the start offset only if the leader has had nothing to deliver for a long time") {

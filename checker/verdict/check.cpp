@@ -51,6 +51,20 @@ std::uint64_t durable_again_ns(const Evidence& evidence, const TopicPartition& p
   return guaranteed(facts) ? power_restored_ns(evidence.power_losses(partition), evidence.faults()) : UINT64_MAX;
 }
 
+// Where no trace shows how far a deletion went, it can have reached only the records that were sent before it ended.
+std::int64_t transient_log_start(const Evidence& evidence, const Index& index, const Partition& partition) {
+  if (const std::int64_t traced = evidence.transient_log_start(partition.name); traced != INT64_MAX) return traced;
+  std::uint64_t deleted_until_ns = 0;
+  for (const FaultSpan& fault : evidence.faults())
+    if (fault.acted() && fault.kind == "records.delete")
+      deleted_until_ns = std::max(deleted_until_ns, fault.heal_ns == 0 ? UINT64_MAX : fault.heal_ns);
+  for (std::size_t at = partition.slot.size(); at-- > 0;) {
+    const std::uint64_t value = partition.slot[at] & history::kNoValue;
+    if (value < index.sends.size() && index.sends[value].invoke_ns <= deleted_until_ns) return partition.map.offset_at(at) + 1;
+  }
+  return 0;
+}
+
 // Of the properties that this history is judged by, each check once.
 template <class Check>
 std::vector<Check> checks_of(const Options& options, const Journal& journal, Check PropertyKind::* which) {
@@ -131,7 +145,7 @@ Result<Verdict> check(const history::History& history, const Context& given, con
   for (Partition& partition : index->partitions) {
     partition.leader_moved_ns = evidence.leader_moved_ns(partition.name);
     partition.durable_again_ns = durable_again_ns(evidence, partition.name, context.promise_set);
-    partition.highest_start = std::max(partition.log_start, evidence.transient_log_start(partition.name));
+    partition.highest_start = std::max(partition.log_start, transient_log_start(evidence, *index, partition));
     partition.first_led = evidence.first_led(partition.name);
   }
   Journal journal = index->has_more_than_log || context.settings.delivery != Delivery::none

@@ -206,17 +206,6 @@ class Pipeline {
     }
   }
 
-  // Whether the input may have been deleted until a restart, although neither a trace nor the final read shows that.
-  bool may_have_been_deleted(const Input& input) const {
-    const Partition& partition = index().partitions[input.object];
-    if (partition.highest_start != INT64_MAX) return false;
-    const std::uint64_t value = partition.value_at(input.offset);
-    const std::uint64_t sent_ns = value < index().sends.size() ? index().sends[value].invoke_ns : 0;
-    return std::ranges::any_of(scope_.evidence.faults(), [&](const FaultSpan& fault) {
-      return fault.kind == "records.delete" && fault.overlaps(sent_ns, kForever);
-    });
-  }
-
   void partition(std::uint16_t object) {
     const Partition& partition = index().partitions[object];
     for (std::size_t at = 0; at < partition.slot.size(); ++at) {
@@ -226,7 +215,6 @@ class Pipeline {
       if (fate == Fate::aborted || fate == Fate::open) continue;
       const std::int64_t offset = partition.map.offset_at(at);
       if (partition.removed(offset)) continue;  // deleted, although its batch is still there
-      if (offset < partition.highest_start && partition.highest_start != INT64_MAX) continue;  // deleted until a restart
       ++scope_.index.counts.inputs;
       for (const Prop prop : {&kInputSkipped, &kCommitWithoutOutput, &kOutputWithoutCommit})
         scope_.findings.looked(prop);
@@ -242,11 +230,12 @@ class Pipeline {
   void missing(const Input& input, const Done& done) {
     const std::int64_t committed = committed_[input.object];
     const bool tail_lost = index().unrecorded > 0;
+    const bool may_have_been_deleted = input.offset < index().partitions[input.object].highest_start;
     Finding finding = about(&kInputSkipped, Cause::matrix, input, history::kNoValue);
     if (done.attempt != kNone) finding.other_value = journal_.made[done.attempt].output;
     if (committed == -2)
       finding.because = Cause::no_final_offset;
-    else if (committed <= input.offset || done.undecided || tail_lost || may_have_been_deleted(input))
+    else if (committed <= input.offset || done.undecided || tail_lost || may_have_been_deleted)
       finding.because = Cause::not_drained;
     finding.other_offset = committed < 0 ? -1 : committed;
     finding.proof = {final_[input.object], index().partitions[input.object].audit_end};

@@ -1,6 +1,7 @@
 // The delivery promises: each order of commit and output with what it allows and what breaks it.
 #include <doctest/doctest.h>
 
+#include "checker/properties/test_deletion.h"
 #include "checker/properties/test_txn.h"
 
 using namespace ordeal;
@@ -82,27 +83,29 @@ TEST_CASE("at least once: nothing is skipped, twice is allowed") {
 }
 
 TEST_CASE("input-skipped: not below a log start offset that a restart has lowered again") {
-  const auto skipped = [](std::initializer_list<const char*> faults, std::optional<Offset> traced_start, bool before_input = false) {
+  const auto skipped = [](const Deletion& deletion) {
     Loop loop;
     loop.output(2, 1, 0).commit(2, kWho).later(60);
     loop.audit({{0, 0}, {1, 1}}, 2, true, 0).audit({{0, 2}}, 1, true, 1).committed_in_the_end(2);
     Context context = declared(Delivery::at_least_once);
-    for (const char* kind : faults)
-      context.faults.push_back(fault(1, "fault.begin", kind, {{"kind", kind}, {"targets", {"n2"}}, {"verified", true}}));
-    if (before_input) context.faults.push_back(fault(2, "fault.heal", "records.delete"));
-    if (traced_start) {
-      TraceEvent deletion = leader(2, 1, 0);
-      deletion.kind = "log.retention";
-      deletion.body.update({{"topic", "source"}, {"to", *traced_start}});
-      context.traces.push_back(deletion);
-    }
+    deletion.add_to(context, "source");
     return status(loop.judge(context), "input-skipped");
   };
-  CHECK(skipped({"records.delete", "proc.kill"}, 1) == Standing::held);
-  CHECK(skipped({"records.delete", "proc.kill"}, std::nullopt) == Standing::unknown);
-  CHECK(skipped({"records.delete", "proc.kill"}, std::nullopt, true) == Standing::violated);
-  CHECK(skipped({"records.delete", "proc.kill"}, 0) == Standing::violated);
-  CHECK(skipped({"records.delete"}, 1) == Standing::violated);
+  CHECK(skipped({{"records.delete", "proc.kill"}, 1}) == Standing::unknown);
+  CHECK(skipped({{"records.delete", "proc.kill"}, std::nullopt}) == Standing::unknown);
+  CHECK(skipped({{"records.delete", "proc.kill"}, std::nullopt, true}) == Standing::violated);
+  CHECK(skipped({{"records.delete", "proc.kill"}, 0}) == Standing::violated);
+  CHECK(skipped({{"records.delete"}, 1}) == Standing::violated);
+}
+
+TEST_CASE("output-without-commit: also below a log start offset that a restart has lowered again") {
+  Loop loop;
+  loop.init(1).begin(0).made(2, 0).put(2, 0, 1, 0).finish(0).later(60);
+  loop.audit({{0, 0}, {1, 1}}, 2, true, 0).audit({{0, 2}}, 2, true, 1).committed_in_the_end(0);
+  loop.data(0, 0, 1).marker(true, 1, 1);
+  Context context = declared(Delivery::exactly_once);
+  Deletion{{"records.delete", "proc.kill"}, 1}.add_to(context, "source");
+  CHECK(status(loop.judge(context), "output-without-commit") == Standing::violated);
 }
 
 TEST_CASE("what was skipped is found however often it was read") {
