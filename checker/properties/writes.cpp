@@ -14,7 +14,11 @@ namespace {
 constexpr Area kWritesArea{"Writes", "acknowledged records are in the log, once and in order"};
 
 void check_all_sends(Scope& scope) {
-  check_sends(scope.index, scope.settings.acks, scope.findings, scope.settings.start_fixed);
+  const bool coordinator_lost_power = scope.evidence.worst_facts({})["safe_set_lost_power"] == "yes";
+  const auto epoch_may_be_reused = [&](std::uint64_t value) {
+    return coordinator_lost_power && scope.journal.txn_of_value(value) != kNone;
+  };
+  check_sends(scope.index, scope.settings.acks, scope.findings, scope.settings.start_fixed, epoch_may_be_reused);
 }
 
 // The final read covered everything below `end.offset`. A record past it is missing only if that end is verified.

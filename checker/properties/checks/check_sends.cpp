@@ -48,33 +48,22 @@ Send* sender_at(Index& index, std::size_t object, std::int64_t offset) {
   return send.object == object && send.state != Sent::never ? &send : nullptr;
 }
 
-// What stands where it was acknowledged was sent by the same client, as a numbered batch, and given up before this.
-bool number_reused(Index& index, const Partition& partition, const Send& send) {
-  const history::AuditBatch* batch = batch_at(partition, send.offset);
-  if (batch == nullptr || batch->producer_id < 0) return false;
-  const Send* there = sender_at(index, send.object, send.offset);
-  return there != nullptr && there->process == send.process && there->state != Sent::ok && there->end_ns != 0 &&
-         there->end_ns <= send.invoke_ns;
-}
-
-// A transaction coordinator that lost its log assigns producer epochs a second time. A partition then acknowledges a new
-// batch as a duplicate of one from before the power failure.
-bool epoch_reused(Index& index, const Partition& partition, const Send& send) {
-  const history::AuditBatch* batch = batch_at(partition, send.offset);
-  const Send* there = sender_at(index, send.object, send.offset);
-  return batch != nullptr && batch->transactional == history::Transactional::yes && there != nullptr &&
-         there->invoke_ns <= partition.durable_again_ns;
-}
-
 void check_missing(Index& index, const Partition& partition, std::uint64_t value, Send& send, bool start_fixed,
-                   Findings& findings) {
+                   bool epoch_may_be_reused, Findings& findings) {
   Finding finding{&kLostWrite, Cause::matrix, send.object, send.offset, -1, value, history::kNoValue};
   finding.from_ns = send.invoke_ns;
   finding.to_ns = send.end_ns;
   if (!start_fixed && may_be_deleted(partition, value, send.offset)) return;
-  if (send.invoke_ns > partition.durable_again_ns && !epoch_reused(index, partition, send))
-    finding.because = Cause::after_power_loss;
-  if (number_reused(index, partition, send)) {
+  // The write may have been acknowledged as a duplicate of the idempotent batch that is at its offset.
+  const history::AuditBatch* batch = batch_at(partition, send.offset);
+  const Send* there = batch != nullptr && batch->producer_id >= 0 ? sender_at(index, send.object, send.offset) : nullptr;
+  // A transaction coordinator that lost its log assigns producer epochs a second time.
+  const bool epoch_reused =
+      epoch_may_be_reused && there != nullptr && is_transactional(*batch) && there->invoke_ns <= partition.durable_again_ns;
+  if (send.invoke_ns > partition.durable_again_ns && !epoch_reused) finding.because = Cause::after_power_loss;
+  // The same client gave that batch up before it sent this one.
+  if (there != nullptr && there->process == send.process && there->state != Sent::ok && there->end_ns != 0 &&
+      there->end_ns <= send.invoke_ns) {
     send.flags |= kNumberReused;
     finding.because = Cause::client_sequence;
   }
@@ -113,7 +102,8 @@ void mark_other_batches(Index& index) {
 
 }  // namespace
 
-void check_sends(Index& index, Acks acks, Findings& findings, bool start_fixed) {
+void check_sends(Index& index, Acks acks, Findings& findings, bool start_fixed,
+                 const std::function<bool(std::uint64_t)>& epoch_may_be_reused) {
   Counts& counts = index.counts;
   mark_other_batches(index);
   for (std::uint64_t value = 0; value < index.sends.size(); ++value) {
@@ -146,7 +136,7 @@ void check_sends(Index& index, Acks acks, Findings& findings, bool start_fixed) 
       case Sent::ok:
         ++counts.sends_ok;
         if (!audited)
-          check_missing(index, partition, value, send, start_fixed, findings);
+          check_missing(index, partition, value, send, start_fixed, epoch_may_be_reused && epoch_may_be_reused(value), findings);
         else if (acks == Acks::all)
           check_moved(partition, value, send, findings);
         break;

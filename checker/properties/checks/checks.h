@@ -1,6 +1,8 @@
 // The checks themselves, each over one index. The header of each .cpp says what it claims and why that is sound.
 #pragma once
 
+#include <functional>
+
 #include "checker/evidence/journal.h"
 
 namespace ordeal::checker {
@@ -15,7 +17,8 @@ void check_ends(const Index& index, std::uint16_t object, Acks acks, Findings& f
 void check_batches(const Index& index, std::uint16_t object, Findings& findings);  // log-epoch-order, broken-sequence
 
 // lost-write, unseen, inconsistent-offsets, duplicate
-void check_sends(Index& index, Acks acks, Findings& findings, bool start_fixed = false);
+void check_sends(Index& index, Acks acks, Findings& findings, bool start_fixed = false,
+                 const std::function<bool(std::uint64_t value)>& epoch_may_be_reused = {});
 void check_send_order(const Index& index, Findings& findings);  // nonmonotonic-send, int-nonmonotonic-send
 void check_polls(const Index& index, const Journal& journal, Findings& findings);  // poll-skip, int-poll-skip
 
