@@ -50,7 +50,7 @@ TEST_CASE_FIXTURE(WithIdlers, "a registered workload can be named, generated and
   CHECK(selected.contains("idle"));
 }
 
-TEST_CASE("a partition may lack an owner after a static member restarts between two cooperative rebalances") {
+TEST_CASE("every partition gets an owner although a static member restarts between two cooperative rebalances") {
   passes("", R"yaml(
 seed: 43
 cluster:

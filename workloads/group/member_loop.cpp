@@ -64,13 +64,14 @@ Status MemberLoop::round() {
 }
 
 // A cooperative rebalance leaves a revoked partition without an owner until the member that lost it joins again. If a static
-// member restarts in between, it gets its stored assignment and no rebalance follows. Kafka behaves in the same way.
+// member restarts in between, it gets its stored assignment, and the classic protocol starts no rebalance.
 bool MemberLoop::may_have_skipped_rebalance() const {
   return static_ && restarted_ && member_ && member_->rebalances() <= 1 && !member_->settings().consumer_protocol &&
          member_->settings().assignor == "cooperative-sticky";
 }
 
-// Where it can be demanded: every member is in the group, and every partition has an owner.
+// Where it can be demanded: every member is in the group, and every partition has an owner. A member that may have
+// skipped a rebalance returns as a dynamic member, after which the group has to assign every partition.
 bool MemberLoop::served() {
   auto& demands = context_.progress.demands;
   if (!demands) return true;
@@ -79,8 +80,13 @@ bool MemberLoop::served() {
   std::size_t owned = 0;
   for (const auto& [member, count] : demands->owned) owned += count;
   const std::size_t partitions = context_.config.objects().size();
-  demands->all_owned |= std::cmp_equal(demands->owned.size(), group_.workers) &&
-                        (owned == partitions || (owned < partitions && may_have_skipped_rebalance()));
+  const bool all_joined = std::cmp_equal(demands->owned.size(), group_.workers);
+  demands->all_owned |= all_joined && owned == partitions;
+  if (!demands->all_owned && all_joined && owned < partitions && may_have_skipped_rebalance()) {
+    static_ = false;
+    demands->owned.erase(context_.index);
+    end("left to start a rebalance", true);
+  }
   return demands->all_owned;
 }
 
