@@ -166,7 +166,6 @@ env::Task<Error> PeerChannel::read_loop(std::shared_ptr<FramedStream> stream) {
     if (envelope->from() != peer_ || envelope->to() != config_.self || envelope->cluster_id() != config_.cluster_id)
       co_return Error{Errc::corrupt, "a message of another node or cluster"};
     stream->last_read = env_.scheduler.now();
-    events_.on_heard(peer_);
     events_.on_answered(peer_);
     if (!envelope->has_response()) continue;
     const auto pending = pending_.find(envelope->correlation());

@@ -67,7 +67,7 @@ class ControlEvents {
   virtual void on_raft(const Envelope& envelope) = 0;
   virtual env::Task<ControllerResponse> on_request(NodeId from, ControllerRequest request) = 0;
   virtual void on_connected(NodeId peer) = 0;
-  virtual void on_heard(NodeId peer) = 0;     // any message
+  virtual void on_heard(NodeId peer) = 0;     // any message on a connection that it opened
   virtual void on_answered(NodeId peer) = 0;  // what we asked it, a ping perhaps: it hears us, too
   // The peer's end closed or refused the connection: a hint that its process ended. Silence is no such hint.
   virtual void on_lost(NodeId peer) = 0;

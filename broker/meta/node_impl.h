@@ -44,7 +44,7 @@ class Node::Impl final : public ControlEvents {
   void on_raft(const Envelope& envelope) override;
   env::Task<ControllerResponse> on_request(NodeId from, ControllerRequest request) override;
   void on_connected(NodeId peer) override;
-  void on_heard(NodeId peer) override { lost_.erase(peer); }
+  void on_heard(NodeId peer) override;
   void on_answered(NodeId peer) override;
   void on_lost(NodeId peer) override;
 
@@ -144,6 +144,7 @@ class Node::Impl final : public ControlEvents {
   raft::Index seen_voters_index_ = -1;
   raft::VoterSet seen_voters_;
   std::set<NodeId> lost_;                 // connection broken and not heard of since
+  std::map<NodeId, Instant> last_inbound_;  // of a message on the peer's connection to this node
   std::optional<Instant> writing_since_;  // while the store is being written and nothing may be stepped
   raft::Term stored_term_ = 0;            // messages of no later one may leave
 

@@ -56,10 +56,19 @@ void Node::Impl::on_connected(NodeId peer) {
   post(FoundPeer{peer});
 }
 
+void Node::Impl::on_heard(NodeId peer) {
+  lost_.erase(peer);
+  if (channels_.contains(peer)) last_inbound_[peer] = env_.scheduler.now();
+}
+
 // What came is known to have come when it came, however long the Raft loop is busy with the disk.
 void Node::Impl::on_answered(NodeId peer) {
   const Instant now = env_.scheduler.now();
-  if (raft_) raft_->peer_answered(peer, now);
+  lost_.erase(peer);
+  // Raft responses arrive on the peer's own connection, so a peer that cannot connect to this node is no part of its quorum.
+  const auto inbound = last_inbound_.find(peer);
+  const bool reaches_us = inbound != last_inbound_.end() && now - inbound->second < config_.quorum_timeout;
+  if (raft_ && reaches_us) raft_->peer_answered(peer, now);
   if (controller_) controller_->heard(peer, now);
 }
 
