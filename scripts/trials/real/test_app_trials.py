@@ -147,6 +147,18 @@ def test_a_shared_transactional_id_is_named_and_exits_are_counted(tmp_path):
     assert "share the transactional id one" in done.stdout and verdict(tmp_path)["counts"]["app"]["ends"] > 1, told(done)
 
 
+# A heal resets the pending connection. If the instances exited on that, the next fault could find none of them running.
+REQUEST_AND_FLUSH = """import urllib.request
+    while True:
+        try:
+            urllib.request.urlopen(open(os.environ["ORDEAL_CONFIG"]).read()).close()
+            break
+        except OSError as error:
+            print("the request failed:", error, flush=True)
+            time.sleep(0.1)
+    producer.flush()"""
+
+
 def test_a_service_a_built_in_address_and_a_template_reach_the_application(tmp_path):
     requested = []
 
@@ -159,9 +171,8 @@ def test_a_service_a_built_in_address_and_a_template_reach_the_application(tmp_p
     server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Service)
     threading.Thread(target=server.serve_forever, daemon=True).start()
     (tmp_path / "my.conf").write_text("http://{service_prices}/{instance}")
-    request = '__import__("urllib.request").request.urlopen(open(os.environ["ORDEAL_CONFIG"]).read()).close()\n    producer.flush()'
     command = apps.changed(
-        tmp_path, "loop.py", ('os.environ["ORDEAL_BOOTSTRAP_SERVERS"]', '"localhost:9092"'), ("producer.flush()", request)
+        tmp_path, "loop.py", ('os.environ["ORDEAL_BOOTSTRAP_SERVERS"]', '"localhost:9092"'), ("producer.flush()", REQUEST_AND_FLUSH)
     )
     declared = {"services": {"prices": f"localhost:{server.server_port}"}, "bootstrap": "localhost:9092", "config": "my.conf"}
     steps = [
@@ -180,6 +191,7 @@ def test_a_service_a_built_in_address_and_a_template_reach_the_application(tmp_p
     finally:
         server.shutdown()
     assert set(requested) == {"/1", "/2"}
+    assert verdict(tmp_path)["counts"]["app"]["ends"] == 0
 
 
 SASL = '"security.protocol": "sasl_plaintext", "sasl.mechanism": "PLAIN", "sasl.username": "a", "sasl.password": "b", '
