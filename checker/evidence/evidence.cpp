@@ -206,12 +206,19 @@ Evidence::Evidence(const Context& context, std::uint64_t t0_ns)
   }
 }
 
-std::int64_t Evidence::transient_log_start(const TopicPartition& partition) const {
-  const auto is_deletion = [](const FaultSpan& fault) { return fault.acted() && fault.kind == "records.delete"; };
-  const auto deletion = std::ranges::find_if(faults_, is_deletion);
-  const auto is_later_stop = [&](const FaultSpan& fault) { return is_unclean_stop(fault) && fault.overlaps(deletion->begin_ns, UINT64_MAX); };
-  if (deletion == faults_.end() || std::ranges::none_of(faults_, is_later_stop)) return 0;
-  if (log_starts_.empty()) return INT64_MAX;
+std::optional<std::uint64_t> Evidence::last_revertible_deletion_ns() const {
+  std::optional<std::uint64_t> last_ns;
+  for (const FaultSpan& deletion : faults_) {
+    if (!deletion.acted() || deletion.kind != "records.delete") continue;
+    const auto follows = [&](const FaultSpan& stop) { return is_unclean_stop(stop) && stop.overlaps(deletion.begin_ns, UINT64_MAX); };
+    if (std::ranges::any_of(faults_, follows))
+      last_ns = std::max(last_ns.value_or(0), deletion.heal_ns == 0 ? UINT64_MAX : deletion.heal_ns);
+  }
+  return last_ns;
+}
+
+std::optional<std::int64_t> Evidence::highest_log_start(const TopicPartition& partition) const {
+  if (log_starts_.empty()) return std::nullopt;
   return log_starts_.contains(partition) ? log_starts_.at(partition) : 0;
 }
 

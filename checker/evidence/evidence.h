@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <span>
 #include <string>
@@ -100,13 +101,17 @@ class Evidence {
   std::map<NodeId, LeaderEpoch> first_led(const TopicPartition& partition) const;
   std::vector<Removal> removals(const TopicPartition& partition) const;
   std::vector<std::uint64_t> power_losses(const TopicPartition& partition) const;  // see power_loss.h
+  bool transaction_log_lost_power() const;  // on all in-sync replicas of one of its partitions
   // A log start offset is checkpointed lazily, so a broker that stops after a deletion may serve the records again.
-  // Returns how high it may have been meanwhile: 0 without such a stop, and INT64_MAX if no trace shows it.
-  std::int64_t transient_log_start(const TopicPartition& partition) const;
+  // Returns when the last deletion ended that an unclean stop follows.
+  std::optional<std::uint64_t> last_revertible_deletion_ns() const;
+  // The highest log start offset of any replica, if the brokers trace it.
+  std::optional<std::int64_t> highest_log_start(const TopicPartition& partition) const;
   std::uint64_t dropped_trace_events() const { return dropped_; }
 
  private:
   bool whole_isr_within(const TopicPartition& partition, const std::set<std::int32_t>& nodes) const;
+  std::vector<TopicPartition> coordinator_partitions(const std::string& topic) const;
   static void add_changes(const PartitionStory& story, std::vector<Span>& spans);
   std::vector<Span> widened(std::vector<Span> spans, bool traced, std::span<const FaultSpan> faults) const;
   bool unclean_election(const PartitionStory& story) const;

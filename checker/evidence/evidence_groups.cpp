@@ -35,6 +35,20 @@ std::uint64_t earlier_by(std::uint64_t time_ns, std::uint64_t margin_ns) { retur
 
 }  // namespace
 
+// If no trace names the topic, one partition with unknown replicas stands for all.
+std::vector<TopicPartition> Evidence::coordinator_partitions(const std::string& topic) const {
+  std::vector<TopicPartition> partitions;
+  for (const auto& [name, story] : stories_)
+    if (name.topic == topic) partitions.push_back(name);
+  if (partitions.empty()) partitions.push_back({topic, 0});
+  return partitions;
+}
+
+bool Evidence::transaction_log_lost_power() const {
+  return lost_power_ && std::ranges::any_of(coordinator_partitions(kTransactionsTopic),
+                                            [&](const TopicPartition& partition) { return !power_losses(partition).empty(); });
+}
+
 Facts Evidence::worst_facts(const std::vector<TopicPartition>& partitions) const {
   Facts worst = settings_;
   const auto add = [&](const TopicPartition& partition) {
@@ -44,12 +58,7 @@ Facts Evidence::worst_facts(const std::vector<TopicPartition>& partitions) const
     }
   };
   for (const TopicPartition& partition : partitions) add(partition);
-  for (const char* topic : {kOffsetsTopic, kTransactionsTopic}) {
-    bool traced = false;
-    for (const auto& [name, story] : stories_)
-      if (name.topic == topic) add(name), traced = true;
-    if (!traced) add({topic, 0});
-  }
+  for (const char* topic : {kOffsetsTopic, kTransactionsTopic}) std::ranges::for_each(coordinator_partitions(topic), add);
   for (const auto& [name, story] : stories_)
     if (name.topic == "__share_group_state") add(name);  // Apache Kafka's
   return worst;

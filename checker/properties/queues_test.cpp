@@ -196,7 +196,7 @@ TEST_CASE("forgotten-record: not below a log start offset that a restart has low
     deletion.add_to(queue.context, "t");
     return queue.get(7, 1, 1).ack(7, 1, accept).of("forgotten-record");
   };
-  CHECK(skipped({{"records.delete", "proc.kill"}, 1}) == Standing::held);
+  CHECK(skipped({{"records.delete", "proc.kill"}, 1}) == Standing::unknown);
   CHECK(skipped({{"records.delete", "proc.kill"}, 0}) == Standing::violated);
   CHECK(skipped({{"records.delete"}, 1}) == Standing::violated);
   for (const char* stop : {"proc.kill", "disk.eio"}) {

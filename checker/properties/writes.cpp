@@ -14,7 +14,7 @@ namespace {
 constexpr Area kWritesArea{"Writes", "acknowledged records are in the log, once and in order"};
 
 void check_all_sends(Scope& scope) {
-  const bool coordinator_lost_power = scope.evidence.worst_facts({})["safe_set_lost_power"] == "yes";
+  const bool coordinator_lost_power = scope.evidence.transaction_log_lost_power();
   const auto epoch_may_be_reused = [&](std::uint64_t value) {
     return coordinator_lost_power && scope.journal.txn_of_value(value) != kNone;
   };

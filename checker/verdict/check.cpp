@@ -51,16 +51,15 @@ std::uint64_t durable_again_ns(const Evidence& evidence, const TopicPartition& p
   return guaranteed(facts) ? power_restored_ns(evidence.power_losses(partition), evidence.faults()) : UINT64_MAX;
 }
 
-// Where no trace shows how far a deletion went, it can have reached only the records that were sent before it ended.
+// How high the log start offset may have been before a restart lowered it. Where no trace shows how far a deletion went,
+// it can have reached only the records that were sent before it ended.
 std::int64_t transient_log_start(const Evidence& evidence, const Index& index, const Partition& partition) {
-  if (const std::int64_t traced = evidence.transient_log_start(partition.name); traced != INT64_MAX) return traced;
-  std::uint64_t deleted_until_ns = 0;
-  for (const FaultSpan& fault : evidence.faults())
-    if (fault.acted() && fault.kind == "records.delete")
-      deleted_until_ns = std::max(deleted_until_ns, fault.heal_ns == 0 ? UINT64_MAX : fault.heal_ns);
+  const auto deleted_until_ns = evidence.last_revertible_deletion_ns();
+  if (!deleted_until_ns) return 0;
+  if (const auto traced = evidence.highest_log_start(partition.name)) return *traced;
   for (std::size_t at = partition.slot.size(); at-- > 0;) {
     const std::uint64_t value = partition.slot[at] & history::kNoValue;
-    if (value < index.sends.size() && index.sends[value].invoke_ns <= deleted_until_ns) return partition.map.offset_at(at) + 1;
+    if (value < index.sends.size() && index.sends[value].invoke_ns <= *deleted_until_ns) return partition.map.offset_at(at) + 1;
   }
   return 0;
 }

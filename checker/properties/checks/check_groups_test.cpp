@@ -1,6 +1,7 @@
 // Ownership, fencing, committed offsets and positions after rebalances.
 #include <doctest/doctest.h>
 
+#include "checker/properties/test_deletion.h"
 #include "checker/properties/test_txn.h"
 
 using namespace ordeal;
@@ -266,6 +267,32 @@ TEST_CASE("positions after a rebalance: at what is committed, no further back an
   expect_only(begins_at(4), {});
   expect_only(begins_at(2), {"nonmonotonic-poll"});
   expect_only(begins_at(6), {"poll-skip"});
+}
+
+TEST_CASE("positions after a rebalance: a skip is unknown below a log start offset that a restart has lowered again") {
+  Context context = eos();
+  context.settings.subscribe = true;
+  context.traces = {leader(1, 1, 1, "1", "__consumer_offsets")};  // so no response is from a deposed coordinator
+  const auto skipped = [&](const Deletion& deletion) {
+    TxnScript s = filled();
+    s.gain(member("a", 1), 1).poll({{0, 0}, {1, 1}, {2, 2}, {3, 3}}, 0, 1).commit(4, member("a", 1), 1);
+    s.gain(member("b", 2), 2).poll({{6, 6}}, 0, 2).committed_in_the_end(4);
+    Context with_deletion = context;
+    deletion.add_to(with_deletion, "t");
+    const Verdict verdict = judged(s, with_deletion);
+    CHECK(verdict.find("poll-skip")->count == 1);
+    return verdict.find("poll-skip")->status;
+  };
+  CHECK(skipped({{"records.delete", "proc.kill"}, 6}) == Standing::unknown);
+  CHECK(skipped({{"records.delete", "proc.kill"}, 5}) == Standing::violated);
+  CHECK(skipped({{"records.delete", "proc.kill"}, std::nullopt}) == Standing::unknown);
+  CHECK(skipped({{"records.delete", "proc.kill"}, std::nullopt, true}) == Standing::violated);
+  CHECK(skipped({{"records.delete"}, 6}) == Standing::violated);
+
+  // No stop follows this deletion, so the final log start offset shows how far it went.
+  context.faults.push_back(fault(3, "fault.heal", "proc.kill"));
+  context.faults.push_back(fault(4, "fault.begin", "later", {{"kind", "records.delete"}, {"verified", true}}));
+  CHECK(skipped({{"records.delete", "proc.kill"}, std::nullopt, true}) == Standing::violated);
 }
 
 TEST_CASE("positions after a rebalance: an unanswered commit may be where a member begins") {

@@ -345,12 +345,17 @@ class ShareGroupCheck {
     return queue_->idle_ns > calm_ns && queue_->idle_ns - calm_ns > queue_->lock_ns + kIdleFor;
   }
 
+  // The record is in the final log, but a restart may have lowered the log start offset to below it.
+  [[nodiscard]] bool may_have_been_deleted(const Unsettled& record) const {
+    return record.offset < scope_->index.partitions[object_].highest_start;
+  }
+
   // A leader that skipped this record could have been shown to do so only if no unseen delivery would explain it.
   // Each explanation can scan the whole history, so a long one is sampled. That can only understate the evidence.
   void count_provable_skip(const Unsettled& record) {
     constexpr std::uint64_t kUnsampled = 1000;
     constexpr std::uint64_t kStride = 101;
-    if (skip_provable_ || record.limit <= 0) return;
+    if (skip_provable_ || record.limit <= 0 || may_have_been_deleted(record)) return;
     ++skips_considered_;
     if (skips_considered_ > kUnsampled && skips_considered_ % kStride != 0) return;
     skip_provable_ = unseen_.explain(record).cause == Cause::matrix;
@@ -360,7 +365,7 @@ class ShareGroupCheck {
   // Determines the outcome of a record that is in the log.
   void ending(std::int64_t offset, std::uint64_t value, std::span<const Acquisition> all) {
     const Partition& partition = scope_->index.partitions[object_];
-    if (offset < partition.highest_start || partition.superseded(value, offset)) return;
+    if (offset < partition.log_start || partition.superseded(value, offset)) return;
     const std::uint64_t sent_ns = value < scope_->index.sends.size() ? scope_->index.sends[value].invoke_ns : 0;
     Unsettled record{.offset = offset, .limit = lowest_limit(), .since_ns = sent_ns};
     const Unsettled if_skipped = record;
@@ -414,6 +419,7 @@ class ShareGroupCheck {
     } else {
       finding.because = Cause::not_drained;
     }
+    if (finding.because == Cause::matrix && may_have_been_deleted(record)) finding.because = Cause::not_drained;
     scope_->findings.looked(&kForgottenRecord);
     scope_->findings.add(finding);
   }

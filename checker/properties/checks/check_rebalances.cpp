@@ -36,15 +36,18 @@ class Rebalances {
     } else if (gain.first < bounds.low) {
       return tell(&kNonmonotonicPoll, gain, bounds, gain.first, bounds.low);
     }
-    if (const auto skipped = first_skipped(scope_, gain, from)) tell(&kPollSkip, gain, bounds, *skipped, gain.first);
+    if (const auto skipped = first_skipped(scope_, gain, std::max(from, partition.highest_start)))
+      tell(&kPollSkip, gain, bounds, *skipped, gain.first);
+    else if (const auto perhaps_deleted = first_skipped(scope_, gain, from))
+      tell(&kPollSkip, gain, bounds, *perhaps_deleted, gain.first, Cause::not_drained);
   }
 
  private:
-  void tell(Prop prop, const Gain& gain, const Bounds& bounds, std::int64_t offset, std::int64_t other) {
+  void tell(Prop prop, const Gain& gain, const Bounds& bounds, std::int64_t offset, std::int64_t other, Cause because = Cause::matrix) {
     const bool doubted = std::ranges::any_of(doubts_[gain.group], [&](const Evidence::Span& doubt) {
       return doubt.from_ns <= gain.read_ns && gain.at_ns <= doubt.to_ns;
     });
-    Finding finding{prop, doubted ? Cause::stale_answer : Cause::matrix, gain.object, offset, other};
+    Finding finding{prop, doubted ? Cause::stale_answer : because, gain.object, offset, other};
     finding.value = scope_.index.partitions[gain.object].value_at(offset);
     finding.proof = {gain.gain, gain.read};
     if (bounds.latest != nullptr && bounds.latest->commit != nullptr) {

@@ -77,7 +77,7 @@ TEST_CASE("lost-write: a power failure of all replicas does not explain the loss
   CHECK(verdict.sentence.contains("sent after the last power failure"));
 
   // The exception is a transactional write that was acknowledged as a duplicate of a transactional batch from before
-  // the failure, if a coordinator lost power too.
+  // the failure, if a transaction coordinator lost power too.
   const auto acknowledged_at = [&](Offset offset, history::Transactional stored, std::int64_t txn = 0) {
     Script script;
     script.send(0, 0).later(5).send(1, 1);
@@ -94,7 +94,7 @@ TEST_CASE("lost-write: a power failure of all replicas does not explain the loss
   CHECK(acknowledged_at(0, history::Transactional::yes, history::kNoTxn) == Standing::violated);
   CHECK(acknowledged_at(0, history::Transactional::no) == Standing::violated);
   CHECK(acknowledged_at(1, history::Transactional::yes) == Standing::violated);
-  for (const char* topic : {"__transaction_state", "__consumer_offsets"}) context.traces.push_back(leader(1, 4, 1, "4", topic));
+  context.traces.push_back(leader(1, 4, 1, "4", "__transaction_state"));
   CHECK(acknowledged_at(0, history::Transactional::yes) == Standing::violated);
 }
 

@@ -140,7 +140,7 @@ bool may_be_committed_later(const Scope& scope, const OffsetCommit& commit) {
 
 std::optional<std::int64_t> first_skipped(const Scope& scope, const Gain& gain, std::int64_t from) {
   const Partition& partition = scope.index.partitions[gain.object];
-  from = std::max(from, partition.highest_start);
+  from = std::max(from, partition.log_start);
   for (std::size_t at = partition.map.lower_bound(from); at < partition.slot.size(); ++at) {
     const std::int64_t offset = partition.map.offset_at(at);
     if (offset >= gain.first) break;
@@ -150,7 +150,8 @@ std::optional<std::int64_t> first_skipped(const Scope& scope, const Gain& gain, 
 }
 
 bool resumes_from(const Scope& scope, const Gain& gain, const OffsetCommit& commit) {
-  return commit.invoke_ns <= gain.read_ns && commit.offset <= gain.first && !first_skipped(scope, gain, commit.offset);
+  const std::int64_t from = std::max(commit.offset, scope.index.partitions[gain.object].highest_start);
+  return commit.invoke_ns <= gain.read_ns && commit.offset <= gain.first && !first_skipped(scope, gain, from);
 }
 
 BoundsOf::BoundsOf(const Register& reg) : register_(reg) {
