@@ -45,6 +45,11 @@ struct NodeClocks {
   DriftingClock timers;
   DriftingClock wall;
   Duration wall_offset{};
+
+  WallMs wall_ms(Instant now) const {
+    constexpr WallMs kWallAtZero = 1'700'000'000'000;  // the date on which every simulation begins
+    return kWallAtZero + std::chrono::floor<std::chrono::milliseconds>(wall.read(now).time_since_epoch() + wall_offset).count();
+  }
 };
 
 }  // namespace ordeal::sim

@@ -10,7 +10,6 @@
 namespace ordeal::sim {
 
 namespace {
-constexpr WallMs kWallAtZero = 1'700'000'000'000;  // the date on which every world begins
 // How far a task that becomes ready may fall behind others: a few steps, now and then many.
 constexpr std::uint64_t kNear = 2'000;
 constexpr std::uint64_t kFar = 30'000;
@@ -122,10 +121,7 @@ SimScheduler::SimScheduler(SimLoop& loop, std::uint64_t id, Random random, Block
 
 SimScheduler::~SimScheduler() { drop_all(); }
 
-WallMs SimScheduler::wall_ms() const {
-  const Duration since_start = clocks_->wall.read(loop_.now()).time_since_epoch() + clocks_->wall_offset;
-  return kWallAtZero + std::chrono::floor<std::chrono::milliseconds>(since_start).count();
-}
+WallMs SimScheduler::wall_ms() const { return clocks_->wall_ms(loop_.now()); }
 
 env::Executor SimScheduler::executor() { return SimExecutor(*this); }
 

@@ -213,7 +213,17 @@ void World::wipe(NodeId id) {
   node(id).disk->wipe();
 }
 
-void World::set_wall_offset(NodeId id, Duration offset) { node(id).clocks->wall_offset = offset; }
+void World::set_wall_offset(NodeId id, Duration offset) {
+  highest_before_jump_ms_ = highest_wall_ms();
+  node(id).clocks->wall_offset = offset;
+}
+
+WallMs World::highest_wall_ms() const {
+  WallMs highest = highest_before_jump_ms_;
+  for (const auto& [id, machine] : nodes_) highest = std::max(highest, machine->clocks->wall_ms(loop_.now()));
+  return highest;
+}
+
 Duration World::wall_offset(NodeId id) const { return node(id).clocks->wall_offset; }
 
 void World::set_clock_drift(NodeId id, std::int64_t ppm, bool timers) {

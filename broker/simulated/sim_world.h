@@ -89,6 +89,7 @@ class World {
   // timeouts run at that rate as well, else the wall clock alone.
   void set_wall_offset(NodeId id, Duration offset);
   Duration wall_offset(NodeId id) const;
+  WallMs highest_wall_ms() const;  // that any node's clock has shown so far
   void set_clock_drift(NodeId id, std::int64_t ppm, bool timers = false);
   std::int64_t clock_drift(NodeId id) const;
 
@@ -148,6 +149,7 @@ class World {
   std::vector<std::unique_ptr<Incarnation>> graves_;  // emptied; kept because executors may refer to their queues
   std::function<void()> watch_;
   std::uint64_t incarnations_ = 0;
+  WallMs highest_before_jump_ms_ = 0;
 };
 
 }  // namespace ordeal::sim

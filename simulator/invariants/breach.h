@@ -28,6 +28,7 @@ struct WorldPromises {
   bool unclean = false;  // a replica from outside the ISR may be elected
   int min_isr = 1;       // the least of any topic
   int transaction_version = 1;
+  std::int64_t producer_expiration_ms = INT64_MAX;
   // A deposed controller that runs and hears nobody has this long to notice.
   Duration controller_step_down = 5s;
 };

@@ -19,7 +19,7 @@ Invariants::Invariants(World& world, std::string log_dir, WorldPromises promises
       breaches_(world),
       models_(world, std::move(log_dir)),
       controller_(world, promises_, breaches_),
-      transactions_(promises_, breaches_),
+      transactions_(world, promises_, breaches_),
       partitions_(promises_, models_, transactions_, breaches_),
       raft_(world, promises_, breaches_),
       storage_(world, models_, breaches_) {

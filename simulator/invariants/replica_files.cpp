@@ -16,6 +16,7 @@ constexpr std::size_t kMagic = 16;
 constexpr std::size_t kCrc = 17;
 constexpr std::size_t kAttributes = 21;
 constexpr std::size_t kLastDelta = 23;
+constexpr std::size_t kMaxTimestamp = 35;
 constexpr std::size_t kProducerId = 43;
 constexpr std::size_t kProducerEpoch = 51;
 constexpr std::size_t kHeader = 61;
@@ -51,6 +52,7 @@ bool read_batch(ByteView bytes, std::size_t& at, BatchId& out) {
   out.crc = load_be<std::uint32_t>(batch + kCrc);
   out.crc_good = crc32c(bytes.subspan(at + kAttributes, total - kAttributes)) == out.crc;
   const auto attributes = load_be<std::int16_t>(batch + kAttributes);
+  out.max_timestamp = load_be<std::int64_t>(batch + kMaxTimestamp);
   out.producer_id = load_be<std::int64_t>(batch + kProducerId);
   out.producer_epoch = load_be<std::int16_t>(batch + kProducerEpoch);
   out.transactional = (attributes & kTransactional) != 0;

@@ -19,6 +19,7 @@ struct BatchId {
   ProducerId producer_id = kNoProducerId;
   ProducerEpoch producer_epoch = -1;
   bool transactional = false;
+  WallMs max_timestamp = kNoTimestamp;
   // Of a transaction's marker.
   bool control = false;
   bool commit = false;

@@ -10,8 +10,10 @@ void TransactionInvariants::committed(const TopicPartition& at, const BatchId& b
   if (batch.producer_id == kNoProducerId) return;
   if (const auto partition = partitions_.find(at); partition != partitions_.end()) {
     Producer& producer = partition->second.producers[batch.producer_id];
-    if (producer.last_batch < known_from) producer.epoch = -1;
-    if (producer.last_marker < known_from) producer.coordinator_epoch = -1;
+    const bool may_have_expired =
+        !producer.open && world_.highest_wall_ms() - producer.last_timestamp >= promises_.producer_expiration_ms;
+    if (may_have_expired || producer.last_batch < known_from) producer.epoch = -1;
+    if (may_have_expired || producer.last_marker < known_from) producer.coordinator_epoch = -1;
   }
   follow(at, batch, false);
 }
@@ -46,6 +48,7 @@ void TransactionInvariants::follow(const TopicPartition& at, const BatchId& batc
          fmt::format("{} of epoch {} after epoch {}", batch.to_string(), batch.producer_epoch, producer.epoch));
   producer.epoch = std::max(producer.epoch, batch.producer_epoch);
   producer.last_batch = batch.last_offset;
+  producer.last_timestamp = std::max(producer.last_timestamp, batch.max_timestamp);
   if (batch.control) return marker(at, batch, producer, silent);
   if (!batch.transactional) return;
   if (!producer.open || (producer.end_lost && producer.open_epoch != batch.producer_epoch)) {

@@ -19,10 +19,11 @@ namespace ordeal::sim {
 
 class TransactionInvariants {
  public:
-  explicit TransactionInvariants(const WorldPromises& promises, Breaches& breaches)
-      : promises_(promises), breaches_(breaches) {}
+  TransactionInvariants(const World& world, const WorldPromises& promises, Breaches& breaches)
+      : world_(world), promises_(promises), breaches_(breaches) {}
 
-  // The next batch below the HW. A leader may know nothing of the batches below `known_from`, as in Apache Kafka.
+  // The next batch below the HW. A leader may know nothing of the batches below `known_from`, or of a producer that has
+  // expired, as in Apache Kafka.
   void committed(const TopicPartition& at, const BatchId& batch, Offset known_from = 0);
   void restarted(const TopicPartition& at, const std::vector<BatchId>& left);
   // An unclean election chose its leader, which then aborts what it finds open: no coordinator has decided that.
@@ -43,6 +44,7 @@ class TransactionInvariants {
     bool end_lost = false;          // perhaps: with committed records that this world may lose
     std::int32_t coordinator_epoch = -1;
     Offset last_batch = 0, last_marker = 0;
+    WallMs last_timestamp = 0;
   };
   struct Partition {
     std::map<ProducerId, Producer> producers;
@@ -53,6 +55,7 @@ class TransactionInvariants {
   void marker(const TopicPartition& at, const BatchId& batch, Producer& producer, bool silent);
   void one_outcome(const TopicPartition& at, const BatchId& marker);
 
+  const World& world_;
   const WorldPromises& promises_;
   Breaches& breaches_;
   std::map<TopicPartition, Partition> partitions_;

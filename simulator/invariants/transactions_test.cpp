@@ -10,7 +10,7 @@ const TopicPartition kOther{"u", 1};
 constexpr ProducerId kProducer = 7;
 
 struct Log {
-  Log() : breaches(world), transactions(promises, breaches) { promises.transaction_version = 2; }
+  Log() : breaches(world), transactions(world, promises, breaches) { promises.transaction_version = 2; }
 
   void data(ProducerEpoch epoch, const TopicPartition& at = kAt) {
     BatchId batch;
@@ -37,6 +37,7 @@ struct Log {
     batch.base_offset = batch.last_offset = next_++;
     batch.producer_id = kProducer;
     batch.producer_epoch = epoch;
+    batch.max_timestamp = world.highest_wall_ms();
     transactions.committed(at, batch, known_from);
   }
   Offset next_ = 0;
@@ -56,6 +57,24 @@ TEST_CASE("a leader fences by the epochs of a producer only if it has replicated
   CHECK(broken(2, 2, 4).empty());
   CHECK(broken(2, 0, 5) == "ProducerFenced");
   CHECK(broken(3, 0, 5).empty());
+}
+
+TEST_CASE("a leader fences by the epochs of a producer until a broker's clock has passed its expiration") {
+  const auto broken = [](Duration jump, bool in_transaction, ProducerEpoch epoch, std::int32_t coordinator) {
+    Log log;
+    log.promises.producer_expiration_ms = 5000;
+    log.world.add_node(1, "n1", [](NodeContext&) { return nullptr; });
+    log.marker(1, true, 5);
+    if (in_transaction) log.data(1);
+    log.world.set_wall_offset(1, jump);
+    log.world.set_wall_offset(1, 0s);
+    log.marker(epoch, true, coordinator);
+    return log.broken();
+  };
+  CHECK(broken(5s, false, 0, 4).empty());
+  CHECK(broken(4999ms, false, 1, 4) == "CoordinatorEpoch");
+  CHECK(broken(4999ms, false, 0, 5) == "ProducerFenced");
+  CHECK(broken(5s, true, 1, 4) == "CoordinatorEpoch");
 }
 
 TEST_CASE("transactions that follow each other under rising epochs break nothing") {

@@ -96,17 +96,8 @@ void avoid_allowed_failures(scenario::Scenario& world) {
   };
   // A producer's second batch can overtake its first if that is lost (KAFKA-14359).
   if (has_fault("Produce", plan::MessageAction::drop)) world.workload["max_in_flight"] = 1;
-  // A leader that has expired a producer cannot fence a deposed coordinator's marker. The marker is that late if the network
-  // holds it, or if its sender is paused or cut off until the producer has expired.
-  const auto expiration = world.cluster.set.find("producer.id.expiration.ms");
-  if (expiration == world.cluster.set.end()) return;
-  const auto outlasts_producers = [&](const plan::Step& step) {
-    using enum plan::Verb;
-    return (step.verb == net_partition || step.verb == net_simplex || step.verb == proc_pause) &&
-           step.hold >= std::chrono::milliseconds(std::stoll(expiration->second));
-  };
-  if (has_fault("WriteTxnMarkers", plan::MessageAction::hold) || std::ranges::any_of(world.plan->steps, outlasts_producers))
-    world.cluster.set.erase(expiration);
+  // A leader that has expired a producer accepts a deposed coordinator's marker, which can end a later transaction.
+  if (has_fault("WriteTxnMarkers", plan::MessageAction::hold)) world.cluster.set.erase("producer.id.expiration.ms");
 }
 
 struct Workloads {

@@ -31,19 +31,6 @@ TEST_CASE("a group protocol that is asked for is spoken in every world, and its 
   CHECK_FALSE(faults.contains("JoinGroup"));
 }
 
-TEST_CASE("producers expire in generated simulations, but not within one network partition") {
-  int expiring = 0;
-  for (std::uint64_t seed = 1; seed <= 200; ++seed) {
-    const scenario::Scenario world = draw_world(seed, {});
-    const auto expiration = world.cluster.set.find("producer.id.expiration.ms");
-    if (expiration == world.cluster.set.end()) continue;
-    ++expiring;
-    for (const plan::Step& step : world.plan->steps)
-      if (step.verb == plan::Verb::net_partition) CHECK(step.hold < std::chrono::milliseconds(std::stoll(expiration->second)));
-  }
-  CHECK(expiring >= 10);
-}
-
 TEST_CASE("a plan with racks has its consumers read nearby in every world") {
   Overrides overrides;
   overrides.plan.emplace().workload = {{"racks", {"r1"}}};

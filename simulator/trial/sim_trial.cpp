@@ -79,6 +79,7 @@ WorldPromises promises_of(const std::map<std::string, std::string>& effective) {
   promises.fsync = effective.at("log.flush.interval.messages") == "1";
   promises.unclean = effective.at("unclean.leader.election.enable") == "true";
   promises.min_isr = std::stoi(effective.at("min.insync.replicas"));
+  promises.producer_expiration_ms = std::stoll(effective.at("producer.id.expiration.ms"));
   const auto version = effective.find("transaction.version");
   if (version != effective.end()) promises.transaction_version = std::stoi(version->second);
   return promises;
