@@ -63,36 +63,42 @@ Status MemberLoop::round() {
   return {};
 }
 
-// A cooperative rebalance leaves a revoked partition without an owner until the member that lost it joins again. If a static
-// member restarts in between, it gets its stored assignment, and the classic protocol starts no rebalance.
-bool MemberLoop::may_have_skipped_rebalance() const {
-  return static_ && restarted_ && member_ && member_->rebalances() <= 1 && !member_->settings().consumer_protocol &&
-         member_->settings().assignor == "cooperative-sticky";
+// Publishes this member's assignment. Returns how many partitions the members own, once all of them have joined.
+std::optional<std::size_t> MemberLoop::owned_by_group() {
+  auto& by_member = context_.progress.demands->owned;
+  by_member.erase(context_.index);
+  if (member_ && member_->joined()) by_member[context_.index] = member_->owned().size();
+  if (std::cmp_not_equal(by_member.size(), group_.workers)) return std::nullopt;
+  std::size_t owned = 0;
+  for (const auto& [member, count] : by_member) owned += count;
+  return owned;
 }
 
-// Where it can be demanded: every member is in the group, and every partition has an owner. A member that may have
-// skipped a rebalance returns as a dynamic member, after which the group has to assign every partition.
+// Where it can be demanded: every member is in the group, and every partition has an owner.
 bool MemberLoop::served() {
   auto& demands = context_.progress.demands;
   if (!demands) return true;
-  demands->owned.erase(context_.index);
-  if (member_ && member_->joined()) demands->owned[context_.index] = member_->owned().size();
-  std::size_t owned = 0;
-  for (const auto& [member, count] : demands->owned) owned += count;
-  const std::size_t partitions = context_.config.objects().size();
-  const bool all_joined = std::cmp_equal(demands->owned.size(), group_.workers);
-  demands->all_owned |= all_joined && owned == partitions;
-  if (!demands->all_owned && all_joined && owned < partitions && may_have_skipped_rebalance()) {
-    static_ = false;
-    demands->owned.erase(context_.index);
-    end("left to start a rebalance", true);
-  }
+  demands->all_owned |= owned_by_group() == context_.config.objects().size();
   return demands->all_owned;
+}
+
+// A cooperative rebalance leaves a revoked partition without an owner until the member that lost it joins again. If a static
+// member restarts in between, it gets its stored assignment, and the classic protocol starts no rebalance. Such a member
+// returns as a dynamic member, after which the group has to assign every partition.
+void MemberLoop::complete_skipped_rebalance() {
+  const bool may_have_skipped = static_ && restarted_ && member_ && member_->rebalances() <= 1 &&
+                                !member_->settings().consumer_protocol && member_->settings().assignor == "cooperative-sticky";
+  if (!may_have_skipped || served()) return;
+  if (const auto owned = owned_by_group(); !owned || *owned > context_.config.objects().size()) return;
+  static_ = false;
+  context_.progress.demands->owned.erase(context_.index);
+  end("left to start a rebalance", true);
 }
 
 Status MemberLoop::run(const Stage& stage) {
   while (!stage.draining || (!(served() && group_was_heard(context_.progress)) && !stage.ended)) {
     if (stage.draining) {
+      complete_skipped_rebalance();
       lives_.calm();
       departures_.calm();
     }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -22,7 +23,8 @@ class MemberLoop {
   Status come_up();
   Status round();
   void end(const std::string& why, bool leaving);
-  bool may_have_skipped_rebalance() const;
+  void complete_skipped_rebalance();
+  std::optional<std::size_t> owned_by_group();
   bool served();
   bool chance(double share);
 

@@ -92,6 +92,9 @@ PLANTS = {
     "GroupState": plant("coord/group/shard_join.cpp", "group.is_leader(old_id)", "false"),
     "UniqueInstance": plant("coord/group/shard_join.cpp", "group.static_members[*request.group_instance_id] = member_id;"),
     "GenerationPersisted": plant("coord/group/shard_members.cpp", "write(out, *group);"),
+    "NoProgress: has no owner": plant(
+        "coord/group/shard_members.cpp", "mine != request.assignments.end()", "mine != request.assignments.end() && !group->is_leader(id)"
+    ),
     "MemberFencing": plant("coord/group/shard_members.cpp", "request.generation_id != group->generation", "false"),
     "Membership": plant("coord/group/shard_consumer.cpp", "request.member_epoch != current.previous_epoch", "true"),
     "Assignment": plant("coord/group/consumer/change.cpp", "before.pattern != member.pattern", "false"),
@@ -113,14 +116,28 @@ def program():
     return mutant_build.prepare(CHANGES, None, Terminal())[0] / "ordeal-sim"
 
 
+def is_reported(program, check, *arguments):
+    invariant, _, text = check.partition(": ")
+    enabled = os.environ | {mutant_build.ENABLED: str(list(PLANTS).index(check))}
+    done = subprocess.run([program, *arguments, "--json"], env=enabled, capture_output=True, text=True)
+    violations = json.loads(done.stdout)["violations"] if done.returncode == 1 else []
+    return any(one.get("invariant") == invariant and text in one["text"] for one in violations)
+
+
 @pytest.mark.long
 @pytest.mark.parametrize("check", PLANTS)
 def test_a_planted_bug_fails_its_check_in_plain_seeds(program, check):
-    invariant, _, text = check.partition(": ")
-    enabled = os.environ | {mutant_build.ENABLED: str(list(PLANTS).index(check))}
     for seed in range(1, SEEDS_MAX):
-        done = subprocess.run([program, "--seed", str(seed), "--json"], env=enabled, capture_output=True, text=True)
-        violations = json.loads(done.stdout)["violations"] if done.returncode == 1 else []
-        if any(one.get("invariant") == invariant and text in one["text"] for one in violations):
+        if is_reported(program, check, "--seed", str(seed)):
             return print(f"seed {seed}")
     pytest.fail(f"{SEEDS_MAX} seeds did not violate {check}")
+
+
+@pytest.mark.long
+def test_restarts_of_static_cooperative_members_do_not_excuse_a_missing_owner(program, tmp_path):
+    group = {"assignor": "cooperative-sticky", "static_share": 1.0, "crash_every_s": 1, "back_after_s": 1, "workers": 3}
+    workload = {"rate": 20, "topics": [{"name": "t", "partitions": 6, "replication": 3}], "group": group}
+    scenario = tmp_path / "static.yaml"
+    scenario.write_text(json.dumps({"workload": workload, "script": [{"run": "6s"}]}))
+    subprocess.run([program, "--scenario", scenario], check=True)
+    assert is_reported(program, "NoProgress: has no owner", "--scenario", scenario)
