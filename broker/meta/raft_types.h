@@ -42,7 +42,8 @@ struct HardState {
   Term term = 0;
   NodeId vote = kNoNode;
   // Nothing was stored when this node first started, so what it promised before, if anything, is not known: its
-  // disk may have been wiped. Until a leader ends this, it votes for no one who has a log (raft_voters.cpp).
+  // disk may have been wiped. It votes for no candidate that has a log. A leader ends this state, and so does a granted
+  // vote if the number of voters is even (raft_voters.cpp).
   bool blank = false;
   bool operator==(const HardState&) const = default;
 };
