@@ -80,8 +80,11 @@ bool wants_racks(const Overrides& overrides) {
          (overrides.plan && overrides.plan->workload.contains("racks"));
 }
 
-// One simulation in eight is long and has heavy traffic. The others are short, with frequent faults.
-bool is_brief(const Random& root, const Overrides& given) { return given.focus.empty() && !root.fork("length").chance(1, 8); }
+// One simulation in eight is long and has heavy traffic. The others are short, with frequent faults. A user's plan keeps its
+// own pace, so a short simulation could end before its steps have run.
+bool is_brief(const Random& root, const Overrides& given) {
+  return given.focus.empty() && !given.plan && !root.fork("length").chance(1, 8);
+}
 
 Duration draw_time(Random random, bool small, bool brief) {
   return std::chrono::seconds(small ? random.between(20, 30) : brief ? random.between(12, 24) : random.between(20, 60));

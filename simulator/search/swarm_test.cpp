@@ -31,6 +31,12 @@ TEST_CASE("a group protocol that is asked for is spoken in every world, and its 
   CHECK_FALSE(faults.contains("JoinGroup"));
 }
 
+TEST_CASE("a given plan has at least 20 simulated seconds for its steps") {
+  Overrides overrides;
+  overrides.plan.emplace();
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) CHECK(draw_world(seed, overrides).time >= 20s);
+}
+
 TEST_CASE("a plan with racks has its consumers read nearby in every world") {
   Overrides overrides;
   overrides.plan.emplace().workload = {{"racks", {"r1"}}};
