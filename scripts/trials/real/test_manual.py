@@ -85,8 +85,9 @@ def test_the_guide_to_fault_plans(tmp_path):
 
 @pytest.mark.long
 def test_the_guide_to_simulation(tmp_path):
-    """Leaves out the sweep of a thousand seeds and the trial of Apache Kafka."""
+    """Leaves out the sweep of a thousand seeds, the two timed searches and the trial of Apache Kafka."""
     reader = Reader("guides/simulation.md", tmp_path)
-    _, search, replay, trace, shrink, shrunk, scripted, _ = reader.commands()
-    for line, code in ((search, FAIL), (replay, FAIL), (trace, FAIL), (shrink, 0), (shrunk, FAIL), (scripted, PASS)):
-        reader.run(line, code)
+    _, _, _, search, replay, trace, shrink, shrunk, scripted, _ = reader.commands()
+    stored = re.search(r"next: .* replay (\S+)", reader.run(search, FAIL))[1]
+    for line, code in ((replay, FAIL), (trace, FAIL), (shrink, 0), (shrunk, FAIL), (scripted, PASS)):
+        reader.run(line.replace("found/seed-N", stored), code)
