@@ -8,12 +8,10 @@
 # apart.cmake of the build folder. They are compiled alone. The rest of their batch is compiled once more, a large one in
 # two halves for two cores, and everybody else stays as he was. For the tests of single files all these are drafts: not
 # optimised, which halves their time. Any other command compiles them properly.
+include(${CMAKE_CURRENT_LIST_DIR}/Optimization.cmake)
 set(ORDEAL_BATCH 36 CACHE STRING "Sources compiled as one; 1: each alone, as compile_commands.json has to name them for tools")
-# What the first trial waits for is in large batches. Tests and the simulator, whose files take long each, are in small
-# ones, so that the first edit of one is rebuilt sooner.
-math(EXPR ORDEAL_HALF_BATCH "(${ORDEAL_BATCH} + 1) / 2")
+# Tests and the simulator, whose files take long each, are in smaller batches, so that the first edit of one is rebuilt sooner.
 math(EXPR ORDEAL_SMALL_BATCH "(${ORDEAL_BATCH} + 8) / 9")
-math(EXPR ORDEAL_PAIR "(${ORDEAL_BATCH} + 17) / 18")
 set(ORDEAL_EDITED "")  # existing files that are being changed
 set(ORDEAL_ADDED "")   # new ones, which take no place in a batch yet
 set(ORDEAL_DRAFT OFF)
@@ -27,8 +25,7 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${apart})
 # ordeal_draft(SOURCE...): in a draft build these are compiled as quickly as can be.
 function(ordeal_draft)
   if(ORDEAL_DRAFT AND ARGN)
-    set_property(SOURCE ${ARGN} APPEND PROPERTY COMPILE_OPTIONS -O0)
-    set_property(SOURCE ${ARGN} PROPERTY ORDEAL_KIND _draft)
+    set_property(SOURCE ${ARGN} APPEND PROPERTY COMPILE_OPTIONS ${ORDEAL_FLAGS_draft} -g1)
   endif()
 endfunction()
 
@@ -40,9 +37,8 @@ function(ordeal_precompiled)
     set(kind plain)
   endif()
   foreach(source IN LISTS ARGN)
-    get_property(draft SOURCE ${source} PROPERTY ORDEAL_KIND)
-    set_property(SOURCE ${source} APPEND PROPERTY COMPILE_OPTIONS -include-pch ${ORDEAL_PRECOMPILED}/${kind}${draft}.pch)
-    set_property(SOURCE ${source} APPEND PROPERTY OBJECT_DEPENDS ${ORDEAL_PRECOMPILED}/${kind}${draft}.pch)
+    set_property(SOURCE ${source} APPEND PROPERTY COMPILE_OPTIONS -include-pch ${ORDEAL_PRECOMPILED}/${kind}.pch)
+    set_property(SOURCE ${source} APPEND PROPERTY OBJECT_DEPENDS ${ORDEAL_PRECOMPILED}/${kind}.pch)
   endforeach()
 endfunction()
 
@@ -57,6 +53,23 @@ function(ordeal_batch out name)
 endfunction()
 
 function(ordeal_batches out target)
+  foreach(source IN LISTS ARGN)
+    ordeal_level(level ${source})
+    list(APPEND sources_${level} ${source})
+  endforeach()
+  set(all "")
+  foreach(level IN ITEMS full light none)
+    ordeal_level_batches(compiled ${target}_${level} ${sources_${level}})
+    foreach(source IN LISTS compiled)
+      get_property(options SOURCE ${source} PROPERTY COMPILE_OPTIONS)
+      set_property(SOURCE ${source} PROPERTY COMPILE_OPTIONS ${ORDEAL_FLAGS_${level}} ${options})  # a draft's -O0 wins
+    endforeach()
+    list(APPEND all ${compiled})
+  endforeach()
+  set(${out} ${all} PARENT_SCOPE)
+endfunction()
+
+function(ordeal_level_batches out target)
   set(compiled "")
   set(sharing "")
   foreach(source IN LISTS ARGN)

@@ -129,7 +129,7 @@ env::TimerId SimScheduler::call_at(Instant at, std::function<void()> fn) {
   if (doomed_) return 0;
   const Instant due = std::max(clocks_->timers.when(at), loop_.now());
   const env::TimerId id = loop_.arm(due, this);
-  timers_.emplace(id, Timer{due, at, std::move(fn)});
+  timers_.emplace_hint(timers_.end(), id, Timer{due, at, std::move(fn)});
   return id;
 }
 
@@ -221,7 +221,13 @@ void SimScheduler::settle_calls() {
 }
 
 void SimScheduler::post(Job job) {
-  ready_.push_back({draw_place(), next_number_++, std::move(job)});
+  if (free_slots_.empty()) {
+    free_slots_.push_back(jobs_.size());
+    jobs_.emplace_back();
+  }
+  std::construct_at(&jobs_[free_slots_.back()], std::move(job));  // the slot is empty; an assignment would move four times
+  ready_.push_back({draw_place(), next_number_++, free_slots_.back()});
+  free_slots_.pop_back();
   std::push_heap(ready_.begin(), ready_.end(), std::greater<>());
   if (doomed_ && !dropping_ && loop_.running() != this) drop_all();
 }
@@ -236,7 +242,8 @@ Instant SimScheduler::draw_place() {
 
 Job SimScheduler::take() {
   std::pop_heap(ready_.begin(), ready_.end(), std::greater<>());
-  Job job = std::move(ready_.back().job);
+  Job job = std::move(jobs_[ready_.back().slot]);
+  free_slots_.push_back(ready_.back().slot);
   ready_.pop_back();
   return job;
 }

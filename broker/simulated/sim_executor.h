@@ -180,7 +180,7 @@ class SimScheduler final : public env::Scheduler {
   struct Ready {
     Instant place{};
     std::uint64_t number = 0;
-    Job job;
+    std::size_t slot = 0;  // in jobs_, because the heap moves its elements and moving a Job is slow
     bool operator>(const Ready& other) const {
       return place != other.place ? place > other.place : number > other.number;
     }
@@ -205,6 +205,8 @@ class SimScheduler final : public env::Scheduler {
   std::shared_ptr<NodeClocks> clocks_;
   const Random* watched_ = nullptr;
   std::vector<Ready> ready_;  // a heap, the first in order at the front
+  std::vector<Job> jobs_;
+  std::vector<std::size_t> free_slots_;
   Instant last_place_{};
   std::uint64_t next_number_ = 0;
   std::map<env::TimerId, Timer> timers_;  // also those on their way to run

@@ -68,19 +68,20 @@ class Encoder {
 
   template <class T>
   void structure(const T& value) {
-    std::vector<std::pair<std::uint32_t, Bytes>> outer;
-    outer.swap(tags_);
+    const std::size_t outer = tags_.size();
     // visit() is one template for both directions, hence not const; this visitor only reads.
     const_cast<T&>(value).visit(*this);
-    if (flexible_) {
-      writer_.uvarint(static_cast<std::uint32_t>(tags_.size()));
-      for (const auto& [tag, content] : tags_) {
-        writer_.uvarint(tag);
-        writer_.uvarint(static_cast<std::uint32_t>(content.size()));
-        writer_.raw(content);
-      }
+    if (flexible_) write_tags(outer);
+  }
+
+  void write_tags(std::size_t first) {
+    writer_.uvarint(static_cast<std::uint32_t>(tags_.size() - first));
+    for (std::size_t i = first; i < tags_.size(); ++i) {
+      writer_.uvarint(tags_[i].first);
+      writer_.uvarint(static_cast<std::uint32_t>(tags_[i].second.size()));
+      writer_.raw(tags_[i].second);
     }
-    tags_.swap(outer);
+    tags_.resize(first);
   }
 
   template <class T>
@@ -111,7 +112,7 @@ class Encoder {
       }
     } else if constexpr (IsVector<T>::value) {
       writer_.array_count(member.size(), style());
-      for (const auto& element : member) value(element, kAllVersions);
+      for (std::size_t i = 0; i < member.size(); ++i) value(member[i], kAllVersions);
     } else {
       structure(member);
     }
@@ -131,7 +132,7 @@ class Encoder {
   std::int16_t version_;
   bool flexible_;
   std::vector<GatheredFrame::Piece>* pieces_;
-  std::vector<std::pair<std::uint32_t, Bytes>> tags_;  // of the structure being written
+  std::vector<std::pair<std::uint32_t, Bytes>> tags_;  // of the structures being written, the innermost last
 };
 
 // Elements of all arrays of a request. An empty string is a byte on the wire and some hundred in memory, with its answer:
@@ -150,11 +151,13 @@ class Decoder {
     if constexpr (requires { typename T::Response; }) elements_left_ = kRequestElementsMax;
     structure(value);
     // Kafka ignores what follows a request's last field, and librdkafka ends some Metadata requests with three bytes too many.
-    if constexpr (!requires { typename T::Response; }) {
-      if (reader_.ok() && reader_.remaining() != 0) {
-        blame("end");
-        reader_.fail(fmt::format("{} bytes left over", reader_.remaining()));
-      }
+    return finish(requires { typename T::Response; });
+  }
+
+  Status finish(bool ignore_rest) {
+    if (!ignore_rest && reader_.ok() && reader_.remaining() != 0) {
+      blame("end");
+      reader_.fail(fmt::format("{} bytes left over", reader_.remaining()));
     }
     if (reader_.ok()) return {};
     return ordeal::fail(Errc::corrupt, fmt::format("{} version {} at byte {}: {}", failed_path_, version_,
@@ -191,6 +194,11 @@ class Decoder {
 
   Style style() const { return flexible_ ? Style::compact : Style::old; }
 
+  void descend(const char* name) {
+    ORDEAL_CHECK(depth_ < path_.size(), "messages do not nest that deep");
+    path_[depth_++] = name;
+  }
+
   void blame(const char* name) {
     if (!failed_path_.empty()) return;
     for (std::size_t i = 0; i < depth_; ++i) failed_path_ += std::string(path_[i]) + ".";
@@ -199,17 +207,21 @@ class Decoder {
 
   template <class T>
   void field(const char* name, T& member, Versions nullable) {
-    ORDEAL_CHECK(depth_ < path_.size(), "messages do not nest that deep");
     value(name, member, nullable);
     if (!reader_.ok()) blame(name);
   }
 
   template <class T>
   void structure(T& value) {
+    structure(&value, [](void* erased, Decoder& self) { static_cast<T*>(erased)->visit(self); });
+  }
+
+  // This is no template, because there are hundreds of structures.
+  void structure(void* value, void (*visit)(void*, Decoder&)) {
     const auto outer_left = std::exchange(tags_left_, std::nullopt);
     const auto outer_pending = std::exchange(pending_, std::nullopt);
     const auto outer_last = std::exchange(last_tag_, std::nullopt);
-    value.visit(*this);
+    visit(value, *this);
     if (flexible_ && reader_.ok()) {
       open_tags();
       while (reader_.ok() && next_tag()) skip_tag();
@@ -263,12 +275,15 @@ class Decoder {
       member = reader_.float64();
     } else if constexpr (std::is_same_v<T, Uuid>) {
       member = reader_.uuid();
-    } else if constexpr (std::is_same_v<T, std::string> || std::is_same_v<T, Slice> || IsVector<T>::value) {
+    } else if constexpr (IsVector<T>::value) {
+      if (const auto count = reader_.array_count(style())) return elements(name, member, *count);
+      reject_null();
+    } else if constexpr (std::is_same_v<T, std::string> || std::is_same_v<T, Slice>) {
       std::optional<T> wrapped;
       optional(name, wrapped, Versions{1, 0});
       if (wrapped) member = std::move(*wrapped);
     } else {
-      path_[depth_++] = name;
+      descend(name);
       structure(member);
       --depth_;
     }
@@ -287,18 +302,25 @@ class Decoder {
       static_assert(IsVector<T>::value);
       if (const auto count = reader_.array_count(style())) elements(name, member.emplace(), *count);
     }
-    if (reader_.ok() && !member && !nullable.has(version_)) reader_.fail("null is not allowed");
+    if (!member && !nullable.has(version_)) reject_null();
+  }
+
+  void reject_null() {
+    if (reader_.ok()) reader_.fail("null is not allowed");
+  }
+
+  bool allow_element() {
+    if (reader_.ok() && elements_left_-- == 0) reader_.fail(fmt::format("more than {} elements", kRequestElementsMax));
+    return reader_.ok();
   }
 
   // Grows as elements prove to be there: the count alone buys no memory beyond a small reserve.
   template <class T>
   void elements(const char* name, std::vector<T>& out, std::size_t count) {
-    out.reserve(std::min<std::size_t>(count, 64));
-    for (std::size_t i = 0; i < count && reader_.ok(); ++i) {
-      if (elements_left_-- == 0) return reader_.fail(fmt::format("more than {} elements", kRequestElementsMax));
-      T element{};
-      value(name, element, kAllVersions);
-      out.push_back(std::move(element));
+    out.resize(0);
+    for (std::size_t i = 0; i < count && allow_element(); ++i) {
+      if (i == out.size()) out.resize(std::min(count, std::max<std::size_t>(2 * i, 64)));
+      value(name, out[i], kAllVersions);
     }
   }
 
@@ -325,10 +347,18 @@ struct ResponseHead {
 };
 Result<ResponseHead> decode_response_header(const Slice& frame, ApiKey key, std::int16_t version);
 
+inline std::string message_version(const char* name, std::int16_t version) { return fmt::format("{} version {}", name, version); }
+
+inline bool encodes_flexibly(ApiKey key, const char* name, std::int16_t version) {
+  const ApiVersionRange& api = api_of(key);
+  ORDEAL_CHECK(api.supported.has(version), "{}", message_version(name, version));
+  return api.flexible(version);
+}
+
 template <class T>
 Result<T> decode(const Slice& body, std::int16_t version) {
   const ApiVersionRange& api = api_of(T::kKey);
-  if (!api.supported.has(version)) return fail(Errc::unsupported, fmt::format("{} version {}", T::kName, version));
+  if (!api.supported.has(version)) return fail(Errc::unsupported, message_version(T::kName, version));
   T message;
   Decoder decoder(body, version, api.flexible(version), T::kName);
   ORDEAL_TRY(decoder.message(message));
@@ -337,9 +367,7 @@ Result<T> decode(const Slice& body, std::int16_t version) {
 
 template <class T>
 void encode_into(const T& message, std::int16_t version, Bytes& out, std::vector<GatheredFrame::Piece>* pieces) {
-  const ApiVersionRange& api = api_of(T::kKey);
-  ORDEAL_CHECK(api.supported.has(version), "{} version {}", T::kName, version);
-  Encoder(out, version, api.flexible(version), pieces).message(message);
+  Encoder(out, version, encodes_flexibly(T::kKey, T::kName, version), pieces).message(message);
 }
 
 template <class T>

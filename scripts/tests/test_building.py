@@ -12,6 +12,7 @@ import pytest
 from tree import ROOT
 
 from ordeal import paths
+from ordeal.package import home
 from ordeal.terminal import Terminal
 from ordeal.toolchain import build, edited_files
 
@@ -38,6 +39,7 @@ def built(directory, target, cache, **environment):
     return dict(line.split("\t") for line in stats.splitlines())
 
 
+@pytest.mark.long
 def test_a_second_checkout_is_built_from_the_cache(tmp_path):
     for name in ("first", "second"):
         (tmp_path / name).mkdir()
@@ -64,6 +66,7 @@ def compiled(directory):
     }
 
 
+@pytest.mark.long
 def test_an_edited_file_leaves_its_batch_and_other_files_stay(tmp_path, monkeypatch):
     monkeypatch.setattr(paths, "ROOT", copied(tmp_path))
     git = ["git", "-c", "user.name=test", "-c", "user.email=test@localhost"]
@@ -79,7 +82,7 @@ def test_an_edited_file_leaves_its_batch_and_other_files_stay(tmp_path, monkeypa
 
     def drafts():
         commands = json.loads((directory / "compile_commands.json").read_text())
-        return {one["file"].removeprefix(f"{tmp_path}/") for one in commands if "-O0 -include-pch" in one["command"]}
+        return {one["file"].removeprefix(f"{tmp_path}/") for one in commands if "-fno-validate-pch -g1" in one["command"]}
 
     before = configured()
     assert all(file.startswith("build/dev/batches/") for file in before)
@@ -155,3 +158,15 @@ add_custom_target(programs ALL DEPENDS program)
     assert " steps in " not in printed(), "CMake ran again, but nothing was built"
     (tmp_path / "build" / "program").unlink()
     assert " steps in " in printed()
+
+
+def test_the_wheel_is_fully_optimized(tmp_path):
+    subprocess.run(["cmake", "--preset", home.PRESET, "-B", tmp_path], cwd=ROOT, capture_output=True, check=True)
+    commands = (tmp_path / "compile_commands.json").read_text()
+    assert set(re.findall(r" -O\w", commands)) == {" -O2"} and "-DORDEAL_MUTATIONS=1" in commands
+
+
+@pytest.mark.parametrize(("program", "optimized"), [("broker", "ordeal_log.dir"), ("sim", "ordeal_meta_again")])
+def test_optimized_objects_are_linked_first(program, optimized):
+    link = subprocess.check_output(["ninja", "-C", paths.build_dir(), "-t", "commands", "-s", f"bin/ordeal-{program}"], text=True)
+    assert link.index(optimized) < link.index("main.cpp.o") < link.index("libordeal_")

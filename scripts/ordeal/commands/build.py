@@ -6,7 +6,7 @@ from ordeal import paths
 from ordeal.cli import Parser
 from ordeal.toolchain import build
 
-PRESETS = ("dev", "release", "asan", "tsan", "fuzz", "arm64")
+PRESETS = ("dev", "release", "wheel", "asan", "tsan", "fuzz", "arm64")
 
 
 def parser() -> Parser:

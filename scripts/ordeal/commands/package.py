@@ -27,7 +27,7 @@ def parser() -> Parser:
 
 def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
     arguments.out.mkdir(parents=True, exist_ok=True)
-    build.ensure(terminal, home.PROGRAMS)
+    build.ensure(terminal, home.PROGRAMS, home.PRESET)
     terminal.live("package", "collecting programs, libraries and data")
     command = [sys.executable, "-m", "hatchling", "build", "-t", "wheel", "-d", str(arguments.out.resolve())]
     done = subprocess.run(command, cwd=paths.ROOT, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)

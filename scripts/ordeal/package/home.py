@@ -15,6 +15,7 @@ from ordeal.errors import OrdealError
 from ordeal.package.notices import SHARE, Notices
 from ordeal.toolchain import build
 
+PRESET = "wheel"
 PROGRAMS = (*build.TRIAL_TARGETS, *build.OTHER_PROGRAMS)
 BINARIES = (*PROGRAMS, paths.CLOCK_LIBRARY)
 # The projects that this librdkafka vendors or links statically, each with its Debian source package and its upstream source.
@@ -47,7 +48,7 @@ def fill(home: Path) -> None:
     add_librdkafka_notices(librdkafka.of_confluent_kafka(), notices)
     _copy(librdkafka.of_confluent_kafka(), home / "lib" / librdkafka.SONAME)
     for name in PROGRAMS:
-        program = _copy(paths.binary(name), home / "bin" / name)
+        program = _copy(paths.binary(name, PRESET), home / "bin" / name)
         _run("strip", program)
         _run("patchelf", "--set-rpath", "$ORIGIN/../lib", program)
         for soname, file in libraries(program).items():
@@ -55,7 +56,7 @@ def fill(home: Path) -> None:
                 _run("patchelf", "--set-rpath", "$ORIGIN", _copy(file, home / "lib" / soname))
                 bundled.append(file)
     notices.add_system_files(bundled)
-    _run("strip", _copy(paths.binary(paths.CLOCK_LIBRARY), home / "bin" / paths.CLOCK_LIBRARY))
+    _run("strip", _copy(paths.binary(paths.CLOCK_LIBRARY, PRESET), home / "bin" / paths.CLOCK_LIBRARY))
     notices.add_compiled_in()
     notices.add("ordeal", [paths.ROOT / "LICENSE"], "Ordeal's repository, at the commit that ../commit names", BINARIES)
     notices.finish([*(home / "bin").iterdir(), *(home / "lib").iterdir()])

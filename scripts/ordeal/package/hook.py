@@ -24,7 +24,7 @@ class Programs(BuildHookInterface):
 
         self._scratch = tempfile.TemporaryDirectory(prefix="ordeal-wheel-")
         try:
-            build.ensure(Terminal(sys.stderr), home.PROGRAMS)
+            build.ensure(Terminal(sys.stderr), home.PROGRAMS, home.PRESET)
             home.fill(Path(self._scratch.name))
         except OrdealError as error:
             sys.exit(f"{error.detail}ordeal: {error.message}\n  next: {error.hint}")
