@@ -156,6 +156,7 @@ struct Property {
   std::optional<std::size_t> first_violation;  // index into Verdict::violations
   bool checked = true;          // false: the run could not have shown a violation; `status` is unknown, `why` the reason
   std::uint64_t by_client = 0;  // of `count`, how many the client library caused
+  bool required = false;        // a pass needs it to be checked
 };
 
 struct Counts {

@@ -135,6 +135,7 @@ Json to_json(const Verdict& verdict) {
          {"promised", text(property.promised)},
          {"status", text(property.status)},
          {"checked", property.checked},
+         {"required", property.required},
          {"count", property.count},
          {"by_client", property.by_client},
          {"violated", property.violated},

@@ -141,6 +141,7 @@ class Judge {
     for (const Finding& finding : tally.kept_violated) doubted |= !tell(teller, finding, Standing::violated);
     if (verdict_.violations.size() > first) property.first_violation = first;
     for (const Finding& finding : tally.kept_allowed) doubted |= !tell(teller, finding, Standing::allowed);
+    property.required = requested(property);
     if (std::string reason = why_unchecked(property); !reason.empty()) {
       property.status = Standing::unknown;
       property.checked = false;
@@ -287,7 +288,7 @@ class Judge {
       if (explained || property.status != Standing::unknown) continue;
       if (property.checked)
         unknown(property.name + " could not be decided: " + property.why);
-      else if (requested(property))
+      else if (property.required)
         unknown(property.name + " was not checked: " + property.why);
     }
     const auto tested = [](const Property& property) { return property.kind != nullptr && property.checked; };

@@ -523,7 +523,7 @@ def test_aggregates_are_replaced_only_by_a_complete_document(tmp_path, monkeypat
         Path(options[-1] if options else directory, "aggregates.json").write_text(json.dumps(aggregates))
         return document
 
-    monkeypatch.setattr(trial_verdict, "_of_cluster", checker)
+    monkeypatch.setattr(trial_verdict, "of_cluster", checker)
     run_directory(tmp_path, correct())
     (tmp_path / "app" / "workload.json").touch()
     assert trial_verdict.judge(tmp_path) == 0

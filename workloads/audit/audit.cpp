@@ -197,7 +197,8 @@ Task<AuditReport> Auditor::run(OnProgress on_progress) {
     for (std::size_t i = 0; i < objects_.size(); ++i) {
       Drain& drain = drains_[i];
       if (!drain.started || drain.proven || (drain.end != kNoOffset && drain.position < drain.end)) continue;
-      co_await ask_end(static_cast<std::uint16_t>(i), deadline);
+      drain.proven = config_.audit_sample && drain.end != kNoOffset;
+      if (!drain.proven) co_await ask_end(static_cast<std::uint16_t>(i), deadline);
       if (!drain.proven) continue;
       consumer_.unassign(objects_[i]);
       --open;

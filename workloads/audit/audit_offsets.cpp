@@ -19,7 +19,7 @@ bool audit_committed(const LogConfig& config, const AuditedGroup& of, client::Cl
   }
   auto asking = family.member(settings, objects, nullptr);
   std::string trouble = asking ? "" : asking.error().text;
-  const Instant deadline = time.in_seconds(30 + config.audit_stable_s);
+  const Instant deadline = time.in_seconds(config.audit_sample ? config.audit_budget_s : 30 + config.audit_stable_s);
   while (asking && time.now() < deadline) {
     const auto held = (*asking)->committed(asked, 5000);
     if (held) {

@@ -67,6 +67,7 @@ struct LogConfig {
   double stop_grace_s = 20;  // how long outcomes are awaited after the last send
   double audit_budget_s = 120;
   double audit_stable_s = 0;  // how long the auditor waits for the last stable offset to reach the end; 0: not asked
+  bool audit_sample = false;  // clients are still writing, so the first end offset counts; no file can set this
   std::uint64_t seed = 1;
   // Several client hosts share one value space: host `value_offset` of `value_stride` takes ids offset + n * stride,
   // and processes are numbered from process_base.

@@ -29,6 +29,7 @@ const fields::Table<EosConfig>& eos_table() {
       {"session_timeout_ms", number(&C::session_timeout_ms, 1000, 1800000)},
       {"transaction_timeout_ms", number(&C::transaction_timeout_ms, 1000, 900000)},
       {"crash_every_s", number(&C::crash_every_s, 0, 1e6)},
+      {"first_crash", choice(&C::first_crash, {kCrashPoints.begin(), kCrashPoints.end()})},
       {"back_after_s", number(&C::back_after_s, 0, 3600)},
       {"slow_every_s", number(&C::slow_every_s, 0, 1e6)},
       {"slow_s", number(&C::slow_s, 0, 3600)},

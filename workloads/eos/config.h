@@ -1,6 +1,7 @@
 // What an `eos` workload is told to do: the `eos` object of workload.json (docs/formats/workload.md).
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <string>
 
@@ -8,6 +9,8 @@
 #include "workloads/config/config.h"
 
 namespace ordeal::workload {
+
+inline constexpr std::array kCrashPoints{"before-work", "in-work", "before-commit", "after-commit"};
 
 struct EosConfig {
   // The order of fetch, process and commit: exactly-once, at-least-once, at-most-once, effectively-once.
@@ -24,6 +27,7 @@ struct EosConfig {
   std::int32_t session_timeout_ms = 6000;
   std::int32_t transaction_timeout_ms = 8000;
   double crash_every_s = 30;  // a worker dies without a word, on average; 0: never
+  std::string first_crash;    // one of kCrashPoints: each worker crashes when it first gets there
   double back_after_s = 2;    // how long a dead one is missed, at most
   double slow_every_s = 40;   // a worker stands still in the middle of its work, on average; 0: never
   double slow_s = 9;          // for up to so long

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <utility>
+
 #include "workloads/config/client_settings.h"
 
 namespace ordeal::workload {
@@ -63,7 +65,8 @@ void Worker::end(const std::string& why) {
 }
 
 bool Worker::dies_at(Point point) {
-  if (point != dies_in_ || !lives_.crash_due()) return false;
+  const bool planned = eos_.first_crash == kCrashPoints[std::to_underlying(point)] && !std::exchange(had_first_crash_, true);
+  if (!planned && (point != dies_in_ || !lives_.crash_due())) return false;
   die("crashed");
   return true;
 }

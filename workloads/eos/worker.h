@@ -25,6 +25,7 @@ class Worker {
 
  private:
   enum class Point : std::uint8_t { before_work, in_work, before_commit, after_commit, kCount };
+  static_assert(kCrashPoints.size() == static_cast<std::size_t>(Point::kCount));
 
   Status come_up();
   Status round(const Stage& stage);
@@ -47,6 +48,7 @@ class Worker {
   std::vector<TopicPartition> objects_;
   std::vector<std::uint16_t> sinks_;
   std::uint64_t next_value_ = 0;
+  bool had_first_crash_ = false;
   Point dies_in_ = Point::before_work;
   std::unique_ptr<GroupMember> member_;
   std::unique_ptr<RecordedProducer> producer_;

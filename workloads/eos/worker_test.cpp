@@ -182,6 +182,17 @@ TEST_CASE("a worker that dies now and then is followed by others, and each outpu
   CHECK(pipeline.outputs().size() == kInputs);
 }
 
+TEST_CASE("a first crash between the write and the commit duplicates or loses one batch") {
+  Pipeline duplicating("at-least-once");
+  duplicating.eos.first_crash = "before-commit";
+  duplicating.run();
+  CHECK(duplicating.count(Function::made_of, Type::ok) == kInputs + duplicating.eos.batch_max);
+  Pipeline losing("at-most-once");
+  losing.eos.first_crash = "after-commit";
+  losing.run();
+  CHECK(losing.outputs().size() == kInputs - losing.eos.batch_max);
+}
+
 TEST_CASE("a sink that knows repetitions keeps the first of each") {
   Pipeline pipeline("effectively-once");
   pipeline.cluster.deliveries = {"", "_TIMED_OUT"};

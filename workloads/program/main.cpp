@@ -21,7 +21,7 @@ void print_usage() {
   std::string workloads;
   for (const auto* kind : workload::workload_kinds()) workloads += fmt::format("  {:5}  {}\n", kind->name, kind->about);
   fmt::print(stderr,
-             "usage: ordeal-workload WORKLOAD|full|settings|audit --config FILE --out DIR [--host NAME]\n"
+             "usage: ordeal-workload WORKLOAD|full|settings|audit|sample --config FILE --out DIR [--host NAME]\n"
              "       ordeal-workload watch --config FILE --out FILE\n"
              "       ordeal-workload feed|follow|transcript --config FILE --out FILE\n"
              "       ordeal-workload probe HOST:PORT,...\n"
@@ -46,6 +46,7 @@ void print_usage() {
              "  follow, transcript  record every batch of every topic: until SIGTERM; up to the verified end offsets\n"
              "  probe  exit 0 if librdkafka can connect to these brokers; otherwise print the reason and exit 2\n"
              "  audit  read every partition up to its verified end offset with the native client\n"
+             "  sample  like audit, but only up to the current end offsets, while clients are writing\n"
              "example: ordeal-workload log --config workload.json --out runs/latest/history --host c1\n",
              workloads);
 }
@@ -71,7 +72,7 @@ std::optional<Arguments> parse_arguments(int argc, char** argv) {
   }, 1);
   if (!words) return fmt::print(stderr, "ordeal-workload: {}\n", words.error().text), std::nullopt;
   if (!words->empty()) arguments.command = words->front();
-  static const std::set<std::string> others{"audit", "feed", "follow", "script", "settings", "transcript", "watch"};
+  static const std::set<std::string> others{"audit", "feed", "follow", "sample", "script", "settings", "transcript", "watch"};
   const bool known = workload::is_workload(arguments.command) || others.contains(arguments.command);
   if (!known || arguments.config.empty() || arguments.out.empty()) return std::nullopt;
   return arguments;
@@ -114,5 +115,6 @@ int main(int argc, char** argv) {
   if (arguments->command == "feed") return run_feed(*arguments, *config, signals);
   if (arguments->command == "follow" || arguments->command == "transcript") return run_transcript(*arguments, *config, signals);
   if (arguments->command == "settings") return run_settings(*config);
-  return arguments->command == "audit" ? run_audit(*arguments, *config) : run_clients(*arguments, *config, signals);
+  const bool audits = arguments->command == "audit" || arguments->command == "sample";
+  return audits ? run_audit(*arguments, *config) : run_clients(*arguments, *config, signals);
 }

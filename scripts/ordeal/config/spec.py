@@ -59,6 +59,8 @@ class Spec:
     fail_fast: bool = False  # stop the workload at the first definite violation
     out: str | None = None
     command: str = ""
+    until_checked: list[str] | None = None  # the properties that --until-checked names
+    steps: list[str] = field(default_factory=list)  # the ids of the steps that it waits for
 
     @property
     def all_faults(self) -> list[str]:

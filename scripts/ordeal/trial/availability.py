@@ -47,9 +47,9 @@ def apply_limit(verdict: Row, measured: Row, limit_s: float) -> None:
     verdict["properties"].append(row | {"first_violation": len(verdict["violations"]) if too_long else None})
     verdict["violations"] += [_violation(outage, limit) for outage in too_long[:EXAMPLES]]
     if too_long:
-        _demote(verdict, "fail", f"{NAME}: {describe(too_long[0])} (guaranteed: at most {limit})", "")
+        demote(verdict, "fail", f"{NAME}: {describe(too_long[0])} (guaranteed: at most {limit})", "")
     elif unchecked:
-        _demote(verdict, "unknown", f"{NAME} was not checked: {unchecked}", "inconclusive: ")
+        demote(verdict, "unknown", f"{NAME} was not checked: {unchecked}", "inconclusive: ")
 
 
 def _why_unchecked(measured: Row) -> str:
@@ -76,7 +76,7 @@ def _violation(outage: Row, limit: str) -> Row:
     return found | {key: outage[key] for key in ("faults", "from_ns", "to_ns")}
 
 
-def _demote(verdict: Row, outcome: str, reason: str, prefix: str) -> None:
+def demote(verdict: Row, outcome: str, reason: str, prefix: str) -> None:
     if verdict["verdict"] in ("fail", outcome):
         verdict["reasons"].append(reason)
     else:

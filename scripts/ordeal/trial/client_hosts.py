@@ -95,18 +95,25 @@ class ClientHosts:
             raise client_failed("the auditor", ended, self.file(host, "err-audit.log"))
         return next((row for row in Tail(self.file(host, "out-audit.log")).read() if row.get("event") == "audited"), {})
 
+    def sample(self, out: Path) -> None:
+        """Reads what the partitions hold now into a history in `out`, while the workload continues."""
+        host = self.workload_hosts[0]
+        ended = self._run(host, "sample", AUDIT_S, "drive", "looking for evidence", out)
+        if ended.get("code") != 0:
+            raise client_failed("the auditor", ended, self.file(host, "err-sample.log"))
+
     def _without_write(self) -> list[str]:
         return [host for host in self.workload_hosts if not self._monitor.live.totals.get(host, {}).get("ok")]
 
-    def _run(self, host: str, command: str, limit_s: int, phase: str, text: str) -> dict[str, Any]:
-        self._spawn(host, command, command)
+    def _run(self, host: str, command: str, limit_s: int, phase: str, text: str, out: Path | None = None) -> dict[str, Any]:
+        self._spawn(host, command, command, out)
         return self._monitor.wait_while(
             self._monitor.nemesis.send("wait", id=command, timeout_ms=limit_s * 1000), phase, text, limit_s + 10
         )
 
-    def _spawn(self, host: str, name: str, command: str) -> None:
+    def _spawn(self, host: str, name: str, command: str, out: Path | None = None) -> None:
         config, is_main = self.file(host, "workload.json"), name == host
-        argv = [paths.binary("ordeal-workload"), command, "--config", config, "--out", self._directory / "history", "--host", host]
+        argv = [paths.binary("ordeal-workload"), command, "--config", config, "--out", out or self._directory / "history", "--host", host]
         planned = "clients.pause" in self._spec.faults
         if is_main and (self._spec.script or planned):
             self.file(host, ORDERS).touch()

@@ -20,7 +20,7 @@ from ordeal.config.spec import Spec as Spec
 from ordeal.errors import USAGE, OrdealError, meant, usage
 from ordeal.injection import command, security
 from ordeal.targets import consent
-from ordeal.trial import availability
+from ordeal.trial import availability, until_checked
 
 CLUSTER_PROMISES = ("declared", "durable", "ordered", "idempotent", "exactly-once", "client")
 PROMISES = (*CLUSTER_PROMISES, *declaration.PROMISES[1:])
@@ -39,6 +39,8 @@ def add_trial_options(p) -> None:
                         "directory, or a binary of Ordeal's broker (default plan: upgrade)")
     p.add_argument("--seed", type=int, metavar="N", help="the seed that generates the faults and the workload (default: random, and printed)")
     p.add_argument("--time", metavar="T", help=f"how long the workload and the faults run, such as 90s or 2m (default {DEFAULTS['time']})")
+    p.add_argument("--until-checked", nargs="?", const="", metavar="PROPERTY,...", help="end the workload once the plan is done and there is evidence for "
+                        "every guarantee that a PASS needs, and for these properties; --time is then an upper limit")
     p.add_argument("--plan", metavar="FILE|NAME", help="the fault plan: a file, or a name from `./ordeal plans` (default mixed, or app with --app)")
     p.add_argument("--nodes", "--brokers", type=int, metavar="N", help=f"the number of brokers, 1 to {MAX_NODES} (default {DEFAULTS['nodes']})")
     p.add_argument("--acks", choices=("0", "1", "all"), help=f"the producers' acks setting (default {DEFAULTS['acks']})")
@@ -172,6 +174,8 @@ def resolve(arguments) -> Spec:
         spec.order = workloads.ORDERS[0]
     if spec.acks != -1 and spec.idempotence and arguments.idempotence is None and "idempotence" not in workload:
         spec.idempotence = False  # as Kafka's own clients do: idempotence needs acks=all and yields when only acks is given
+    if arguments.until_checked is not None:
+        spec.until_checked, spec.steps = until_checked.properties_of(arguments.until_checked, spec), [step["id"] for step in plan.get("steps", [])]
     _check(spec, arguments)
     if not scenario:
         _reject_ignored(spec, arguments, source, targets.find(target))

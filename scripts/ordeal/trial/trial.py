@@ -24,6 +24,7 @@ from ordeal.trial import app_baseline, availability, document, effective, failfa
 from ordeal.trial.app_phases import AppPhases
 from ordeal.trial.client_hosts import ORDERS, ClientHosts
 from ordeal.trial.monitor import Monitor
+from ordeal.trial.until_checked import UntilChecked
 
 TICK_S = 0.2
 UNMOUNT_S = 600
@@ -43,6 +44,7 @@ class Trial:
         self.run_id = f"{spec.name}-{time.strftime('%Y%m%dT%H%M%S')}-{os.getpid()}"
         self.started = time.strftime("%Y-%m-%dT%H:%M:%S%z")
         self.phases: dict[str, int] = {}  # when each phase began
+        self.time_s = spec.time_s  # the duration of the workload
         self.read_back: dict[str, Any] | None = None
         self.disks = ""  # the technique of the data directories, if the plan has disk faults
         self.unmet: list[str] = []  # reasons against a pass that no other file of the run records
@@ -94,7 +96,11 @@ class Trial:
         s, target = self.spec, self.target
         parts = [f"ordeal trial {s.name}", *([target.title] if s.target != targets.DEFAULT else [])]
         parts.append(count(s.nodes, "broker") + (f" ({s.durability})" if target.controlled else ""))
-        parts += [f"scenario {s.plan_name}"] if s.script else [f"plan {s.plan_name}", f"{s.time_s:g} s"]
+        parts += (
+            [f"scenario {s.plan_name}"]
+            if s.script
+            else [f"plan {s.plan_name}", f"{'' if s.until_checked is None else 'up to '}{s.time_s:g} s"]
+        )
         self.terminal.line(" · ".join([*parts, f"seed {s.seed}", *(f"mutation {name}" for name in s.mutations)]))
 
     def _prepare(self) -> None:
@@ -201,9 +207,13 @@ class Trial:
             self._start_plan()
         began = time.monotonic()
         check = self._live_check = failfast.Watch(s, self.folder) if s.fail_fast else None
+        goal = None if s.until_checked is None else UntilChecked(s, self.folder, self.monitor, self.clients)
+        if goal:
+            document.write(self)  # samples are checked by the settings that were read back
 
         def has_time(now: float) -> bool:
-            return now - began < s.time_s or any(injector.extends_trial() for injector in self.target.injectors)
+            extended = any(injector.extends_trial() for injector in self.target.injectors)
+            return extended or (now - began < s.time_s and not (goal and goal.reached()))
 
         while has_time(now := time.monotonic()) and not (check and check.alarmed()) and not (script and script.done()):
             self.monitor.tick()
@@ -213,6 +223,10 @@ class Trial:
         took, ok = time.monotonic() - began, live.total("ok")
         writes = f"{ok / max(0.1, took):,.0f} writes/s · {ok:,} ok · {live.total('info'):,} unknown · {live.total('fail'):,} failed"
         self.terminal.phase("drive", f"{clock(took)}  {self.app.line() if self.app else writes} · {live.fault_words()}")
+        if goal:
+            self.time_s = round(took, 1)
+            state = f"ended while waiting for {goal.waiting_for}" if goal.waiting_for else "sufficient, and the plan is done"
+            self.terminal.phase("evidence", state)
         if check and check.alarm:
             self.terminal.phase("alarm", f"{check.words()}; stopping the workload")
         if script:

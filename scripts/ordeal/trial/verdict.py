@@ -32,7 +32,10 @@ def judge(folder: Path, promise: str | None = None) -> int:
     if promise in declaration.PROMISES[1:] and not has_app:
         raise usage(f"--promise {promise} applies to an application, but this trial ran without one", "./ordeal run --app COMMAND")
     _migrate(folder)
-    found = _with_application(folder, None if app_promise else promise, app_promise) if has_app else _of_cluster(folder, promise)
+    found = _with_application(folder, None if app_promise else promise, app_promise) if has_app else of_cluster(folder, promise)
+    for name, why in unchecked(found, _until_checked(folder)).items():
+        if (reason := f"{name} was not checked: {why}") not in found["reasons"]:
+            availability.demote(found, "unknown", reason, "inconclusive: ")
     if limit_s := _limit_s(folder):
         availability.apply_limit(found, availability_of(folder), limit_s)
     _replace(folder / "verdict.json", found)
@@ -43,19 +46,36 @@ def availability_of(folder: Path) -> dict:
     return json.loads((folder / "aggregates.json").read_bytes()).get("availability", availability.NOT_MEASURED)
 
 
-def _limit_s(folder: Path) -> float:
+def unchecked(found: dict, names: list[str]) -> dict[str, str]:
+    """Returns those of the properties that the run has no evidence for, with the reasons."""
+    rows, absent = {row["name"]: row for row in found["properties"]}, {"checked": False, "why": "the history has none of its operations"}
+    return {name: row["why"] for name in names if not (row := rows.get(name, absent))["checked"]}
+
+
+def _option(folder: Path, name: str, default: object):
     trial = folder / "trial.json"
     spec = json.loads(trial.read_bytes()).get("spec") if trial.is_file() else None
-    limit_s = spec.get("max_unavailable_s", 0) if isinstance(spec, dict) else 0
+    return spec.get(name, default) if isinstance(spec, dict) else default
+
+
+def _until_checked(folder: Path) -> list[str]:
+    names = _option(folder, "until_checked", None) or []
+    if not isinstance(names, list) or not all(isinstance(name, str) for name in names):
+        raise OrdealError(f"{paths.shown(folder / 'trial.json')}: spec.until_checked is not a list of properties")
+    return names
+
+
+def _limit_s(folder: Path) -> float:
+    limit_s = _option(folder, "max_unavailable_s", 0)
     if not isinstance(limit_s, int | float):
-        raise OrdealError(f"{paths.shown(trial)}: spec.max_unavailable_s is not a number")
+        raise OrdealError(f"{paths.shown(folder / 'trial.json')}: spec.max_unavailable_s is not a number")
     return limit_s
 
 
 def _with_application(folder: Path, promise: str | None, app_promise: str | None) -> dict:
     """The checker writes its aggregates elsewhere, so that the run directory never has them without the application's series."""
     with tempfile.TemporaryDirectory() as scratch:
-        found = _of_cluster(folder, promise, "--out", scratch)
+        found = of_cluster(folder, promise, "--out", scratch)
         aggregates = json.loads(Path(scratch, "aggregates.json").read_bytes())
     if found["verdict"] == "pass" or (folder / EVIDENCE).exists():  # a trial that ended early has no evidence
         found, aggregates = assessment.combine(folder, Evidence.read(folder), app_promise, found, aggregates)
@@ -63,7 +83,7 @@ def _with_application(folder: Path, promise: str | None, app_promise: str | None
     return found
 
 
-def _of_cluster(folder: Path, promise: str | None, *options: str) -> dict:
+def of_cluster(folder: Path, promise: str | None, *options: str) -> dict:
     command = [str(paths.binary("ordeal-check")), str(folder), "--cluster-only", *options, *(["--promise", promise] if promise else [])]
     done = subprocess.run(command, capture_output=True, text=True, errors="replace")
     if done.returncode in (HARNESS, USAGE) and done.stderr:

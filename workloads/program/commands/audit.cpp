@@ -1,4 +1,5 @@
 // What is asked of the cluster beside the trial: its settings before, everything it holds afterwards.
+#include <algorithm>
 #include <atomic>
 #include <nlohmann/json.hpp>
 
@@ -43,6 +44,11 @@ int run_audit(const Arguments& arguments, workload::LogConfig config) {
   const auto chosen = workload::choose_workload(workload::workload_name(config), config, arguments.config);
   if (!chosen) return harness_failure(chosen.error());
   config.share_groups = (*chosen)->config.share_groups;
+  if (arguments.command == "sample") {
+    config.audit_sample = true;
+    config.audit_budget_s = 5;
+    config.audit_stable_s = std::min(config.audit_stable_s, 0.5);
+  }
   {
     EnvThread asking;
     learn_versions(asking, config, "native", client::native_speaks());
@@ -81,7 +87,7 @@ int run_audit(const Arguments& arguments, workload::LogConfig config) {
        {"records", report.records},
        {"batches", report.batches},
        {"offsets", offsets}});
-  return report.proven == report.partitions && offsets ? 0 : kExitUnproven;
+  return config.audit_sample || (report.proven == report.partitions && offsets) ? 0 : kExitUnproven;
 }
 
 }  // namespace ordeal::program
