@@ -89,3 +89,4 @@ nav:
       - internals/broker-design.md
       - internals/checker.md
       - internals/contributing.md
+      - internals/testing.md

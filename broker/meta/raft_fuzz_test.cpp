@@ -145,7 +145,7 @@ struct World {
   }
 };
 
-TEST_CASE("no schedule breaks safety, and every schedule recovers") {
+TEST_CASE("no schedule breaks safety, and every schedule recovers" * doctest::test_suite("long")) {
   int elections = 0, installs = 0, crashes = 0;
   std::size_t committed = 0;
   for (std::uint64_t seed = 1; seed <= 300; ++seed) {
@@ -167,7 +167,7 @@ TEST_CASE("no schedule breaks safety, and every schedule recovers") {
           " committed");
 }
 
-TEST_CASE("a new cluster gets a leader, however its first ones ended") {
+TEST_CASE("a new cluster gets a leader, however its first ones ended" * doctest::test_suite("long")) {
   int lost_leaders = 0;
   for (std::uint64_t seed = 1; seed <= 1000; ++seed) {
     CAPTURE(seed);
@@ -182,7 +182,7 @@ TEST_CASE("a new cluster gets a leader, however its first ones ended") {
   MESSAGE(lost_leaders, " clusters had elected and not committed when the faults ended");
 }
 
-TEST_CASE("no schedule breaks safety while voters come, go and lose their disks") {
+TEST_CASE("no schedule breaks safety while voters come, go and lose their disks" * doctest::test_suite("long")) {
   int changes = 0, wipes = 0, installs = 0;
   for (std::uint64_t seed = 1; seed <= 150; ++seed) {
     CAPTURE(seed);

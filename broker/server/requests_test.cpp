@@ -225,7 +225,6 @@ TEST_CASE("ten thousand partitions in one request do not block other clients") {
   check_alive(world, "the description of ten thousand partitions");
 }
 
-// Run manually with --no-skip -tc="*many random requests*".
-TEST_CASE("a broker survives many random requests" * doctest::skip()) {
+TEST_CASE("a broker survives many random requests" * doctest::test_suite("long")) {
   for (std::uint64_t seed = 100; seed < 140; ++seed) probe_every_api(seed, 30);
 }

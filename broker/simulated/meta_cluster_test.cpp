@@ -177,7 +177,7 @@ TEST_CASE("a single node is ready within 300 ms") {
   CHECK(cluster.world.run_until([&] { return cluster.process(1) && !cluster.process(1)->node().fenced(); }, 300ms));
 }
 
-TEST_CASE("a request that is too large to pass on or to decide on is refused, and no node minds") {
+TEST_CASE("a request that is too large to pass on or to decide on is refused, and no node minds" * doctest::test_suite("long")) {
   MetaWorld cluster(4);
   REQUIRE(cluster.world.run_until([&] { return cluster.all_unfenced(3); }, 5s));
   // The first fits between nodes, but not into one entry of the log; the second does not even travel.

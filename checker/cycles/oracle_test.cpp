@@ -220,7 +220,7 @@ std::set<std::string> wrong_values(const Truth& truth) {
 
 }  // namespace
 
-TEST_CASE("cycles: every class is found exactly where brute force finds it, and as short") {
+TEST_CASE("cycles: every class is found exactly where brute force finds it, and as short" * doctest::test_suite("long")) {
   Random random(20261218);
   std::map<std::string, int> met;
   constexpr int kRounds = 150'000;

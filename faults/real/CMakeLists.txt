@@ -10,9 +10,3 @@ target_link_options(ordeal-clock PRIVATE -nostdlib++ -nolibc -Wl,--as-needed
                     $<$<BOOL:${ORDEAL_LLD}>:--ld-path=${ORDEAL_LLD}>)
 set_target_properties(ordeal-clock PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 add_dependencies(ordeal-nemesis ordeal-clock)
-if(BUILD_TESTING)
-  find_package(Python3 COMPONENTS Interpreter REQUIRED)
-  add_test(NAME nemesis_integration
-    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/nemesis_test.py $<TARGET_FILE:ordeal-nemesis>)
-  set_tests_properties(nemesis_integration PROPERTIES TIMEOUT 120 SKIP_RETURN_CODE 77 RUN_SERIAL TRUE)
-endif()

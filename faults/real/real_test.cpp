@@ -1,4 +1,4 @@
-// The parts of the nemesis that need no namespaces; nemesis_test.py tests the rest on real ones.
+// The parts of the nemesis that need no namespaces; nemesis_tests/ tests the rest on real ones.
 #include <doctest/doctest.h>
 #include <signal.h>
 

@@ -64,6 +64,7 @@ void ProgramExit::observe(bool first_process, const ExitStatus& status, int stop
 }
 
 Result<std::shared_ptr<Supervision>> share_supervision() {
+  // NOLINTNEXTLINE(misc-const-correctness): placement new writes to it
   void* memory = ::mmap(nullptr, sizeof(Supervision), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
   if (memory == MAP_FAILED) return fail_errno("mapping memory for a supervisor");
   return std::shared_ptr<Supervision>(new (memory) Supervision,

@@ -24,3 +24,10 @@ def seconds_of(text: str, option: str = "--time") -> float:
 def seconds_in(duration: str) -> float:
     """Converts a duration that the nemesis has validated and printed. An empty string is 0."""
     return sum(float(number) * UNIT_S[unit] for number, unit in re.findall(r"([\d.]+)([a-z]+)", duration))
+
+
+def shard_of(text: str) -> tuple[int, int]:
+    found = re.fullmatch(r"(\d+)/(\d+)", text)
+    if not found or not 1 <= int(found[1]) <= int(found[2]):
+        raise usage(f"--shard {text}: write I/N, where I is from 1 to N", "for example, --shard 2/4")
+    return int(found[1]), int(found[2])

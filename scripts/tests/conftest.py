@@ -10,7 +10,3 @@ for folder in (HERE.parent, HERE):
 # The fake nemesis hands plans to the real one, which is their only parser.
 PROGRAMS = Path(os.environ.get("ORDEAL_BIN") or HERE.parent.parent / "build" / "dev" / "bin")
 os.environ.setdefault("ORDEAL_REAL_NEMESIS", str(PROGRAMS.resolve() / "ordeal-nemesis"))
-
-
-def pytest_configure(config):
-    config.addinivalue_line("markers", "long: its like is tested otherwise; only in `./ordeal test --long`")

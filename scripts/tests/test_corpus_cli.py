@@ -51,6 +51,7 @@ def test_a_crash_of_a_script_is_no_catch(tmp_path):
     assert done.returncode == 3 and "exited with code -6" in done.stdout, told(done)
 
 
+@pytest.mark.long
 def test_searches_find_bugs_without_their_scripts_and_resume(tmp_path):
     words = ("corpus", "--group", "A", "--search", "--cap", "10s", "--json")
     done = ordeal(*words, runs=tmp_path, ORDEAL_FAKE_MISSED="repl.truncate_to_hw", ORDEAL_FAKE_HIDDEN="repl.fetch_without_epoch_lookup")

@@ -9,7 +9,7 @@ import pytest
 from tree import ROOT
 
 from ordeal.cli import COMMANDS
-from ordeal.dev.suites import SUITES
+from ordeal.dev.testing.suites import SUITES
 
 DOCS = ROOT / "docs"
 PAGES = sorted([*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md")])

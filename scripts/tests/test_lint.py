@@ -15,7 +15,7 @@ needs_python_tools = pytest.mark.skipif(
     not all(map(importlib.util.find_spec, ("ruff", "mypy"))), reason="ruff or mypy is missing; ./ordeal lint installs them"
 )
 needs_clang_tools = pytest.mark.skipif(
-    not all(map(shutil.which, ("clang-format-19", "clang-tidy-19"))),
+    not all(map(shutil.which, ("clang-format-19", "clang-tidy-22"))),
     reason="clang-format or clang-tidy is missing; ./ordeal lint installs them",
 )
 
@@ -90,6 +90,7 @@ def test_old_files_are_not_checked(tree):
     assert (tree.root / "scripts/old.py").read_text() == UGLY_PYTHON
 
 
+@pytest.mark.ci
 @needs_python_tools
 @pytest.mark.parametrize(
     ("name", "text", "tool", "place"),
@@ -138,6 +139,7 @@ def test_cpp_is_checked_with_the_flags_of_its_own_build_directory(tree):
     assert ("broker/new.h", 3) in findings["clang-tidy"] and ("broker/new.cpp", 10) in findings["clang-tidy"]
 
 
+@pytest.mark.ci
 @needs_clang_tools
 def test_a_clean_file_is_checked_again_only_if_it_or_its_includes_changed(tree, monkeypatch):
     tree.write("CMakeLists.txt", CMAKE)
@@ -175,6 +177,7 @@ def test_fix_writes_what_the_tools_can_fix(tree):
     assert (tree.root / "scripts/new.py").read_text() == "x = 1\n"
 
 
+@pytest.mark.ci
 @needs_python_tools
 def test_only_the_named_paths_are_checked(tree, monkeypatch):
     tree.write("scripts/a/new.py", "x = 1\n")
@@ -261,22 +264,26 @@ def test_ci_runs_the_tests_regardless_of_lint_and_fails_if_either_fails(tmp_path
     shutil.copy(ROOT / ".ci" / "run", tmp_path / ".ci")
     (tmp_path / "ordeal").write_text(f'#!/bin/sh\necho "$@"\ncase $1 in lint) exit {lint} ;; test) exit {tests} ;; esac\n')
     (tmp_path / "ordeal").chmod(0o755)
-    done = subprocess.run([tmp_path / ".ci" / "run", "--quick"], capture_output=True, text=True)
-    assert (done.returncode, done.stdout) == (code, "test --quick\nlint\n")
+    done = subprocess.run([tmp_path / ".ci" / "run", "--json"], capture_output=True, text=True)
+    assert (done.returncode, done.stdout) == (code, "test --ci --json\nlint\n")
 
 
+@pytest.mark.ci
 @needs_clang_tools
 @pytest.mark.parametrize(
     ("name", "text", "code"),
     [
         ("second.cpp", "namespace {\nint twin;\n}\n", 0),  # it clashes only in the batch
+        ("second.cpp", "static_assert(true);\n", 0),
         ("second.cpp", "int undeclared() { return 1; }\n", 1),
         ("second.cpp", "static_assert(sizeof(Known) > 0);\n", 1),  # only its neighbor includes the header
         ("unused.h", "int Bad();\n", 1),
     ],
 )
-def test_a_batch_has_the_findings_of_its_single_files(tree, name, text, code):
-    tree.write("CMakeLists.txt", CMAKE)
+def test_a_batch_has_the_findings_of_its_single_files(tree, monkeypatch, name, text, code):
+    monkeypatch.setattr(tidy, "PRECOMPILE_FROM", 1)
+    tree.write("cmake/precompiled.h", "// This header is empty.\n")
+    tree.write("CMakeLists.txt", CMAKE + "target_compile_options(small PRIVATE -O2 -std=c++23 -march=native)\n")
     tree.write("CMakePresets.json", json.dumps(PRESETS))
     tree.write("broker/new.cpp", '#include "broker/new.h"\n\nnamespace {\nint twin;\n}\n')
     tree.write("broker/new.h", "#pragma once\n\nstruct Known {};\n")

@@ -6,7 +6,7 @@ import sys
 import pytest
 from tree import ROOT
 
-from ordeal.dev import selection
+from ordeal.dev.testing import selection
 
 TABLE = """broker/log/ordeal_log_test broker/log/append_test.cpp
 broker/log/ordeal_log_test broker/log/recovery_test.cpp
@@ -41,7 +41,7 @@ def test_cases_come_from_the_same_or_a_parent_directory(name, cases):
         ("scripts/tests/test_cli.py", "scripts/tests/test_cli.py"),
         ("workloads/adapter/python/adapter.py", "scripts/trials/clients/test_adapters.py"),
         ("checker/command/trial.cpp", "scripts/tests/test_check_operations.py"),
-        ("faults/real/nemesis_test.py", selection.NEMESIS),
+        ("faults/real/nemesis_tests/cuts.py", "faults/real/nemesis_tests/cuts.py"),
     ],
 )
 def test_python_is_tested_where_its_tests_are(name, file):

@@ -124,6 +124,7 @@ def test_every_configuration_is_a_trial(config):
     assert len(spec.required) == 3 and spec.min_faults == 3 and spec.durability == ("fsync" if "fsync" in config.name else "page-cache")
 
 
+@pytest.mark.long
 def test_a_campaign_goes_on_where_it_stopped(tmp_path):
     done = ordeal(*WORDS, "--json", runs=tmp_path)
     ledger = tmp_path / "truth" / "ledger.jsonl"
@@ -141,6 +142,7 @@ def test_a_violation_is_an_exit_code_and_shows_its_folder(tmp_path):
     assert (tmp_path / "truth" / "ordeal-all-min2" / "report.html").is_file()
 
 
+@pytest.mark.long
 def test_a_trial_that_could_not_be_held_is_undecided_and_held_again(tmp_path):
     assert ordeal(*WORDS, runs=tmp_path, ORDEAL_FAKE="broker-never-starts").returncode == 3
     assert "from the ledger" not in ordeal(*WORDS, runs=tmp_path).stdout

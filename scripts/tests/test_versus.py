@@ -203,6 +203,7 @@ def test_a_comparison_takes_turns_and_holds_each_row_against_its_aim(compared):
     assert sorted(p.name for p in folder.iterdir()) == ["figures.json", "report.html"]  # clusters leave nothing behind
 
 
+@pytest.mark.long
 def test_what_distorts_a_row_is_said_with_it(pretended, tmp_path):
     document, said = compare(pretended, tmp_path, ORDEAL_FAKE="lost,errors,not-received,busy-client")
     remarks = {row["key"]: row["remarks"] for row in document["figures"]["rows"]}
@@ -214,6 +215,7 @@ def test_what_distorts_a_row_is_said_with_it(pretended, tmp_path):
     assert "5 acknowledged records are not in the log half a minute later" in said
 
 
+@pytest.mark.long
 def test_of_no_records_there_is_no_latency(pretended, tmp_path):
     document, _ = compare(pretended, tmp_path, ORDEAL_FAKE="silent")
     rows = {row["key"]: row for row in document["figures"]["rows"]}
@@ -227,6 +229,7 @@ def test_a_fault_that_is_not_proven_is_no_measurement(pretended, tmp_path):
     assert done.returncode == 3 and "the fault did not take effect: it lives" in done.stderr and "Traceback" not in done.stderr
 
 
+@pytest.mark.long
 def test_of_several_turns_one_may_fail_and_is_named(pretended, tmp_path):
     document, said = compare(pretended, tmp_path, "--rounds", "2", ORDEAL_FAKE="no-fault-once", ORDEAL_ONCE=str(tmp_path / "once"))
     assert document["figures"]["failures"] == ["turn 1, kafka, page cache: the fault did not take effect: it lives"]
@@ -235,6 +238,7 @@ def test_of_several_turns_one_may_fail_and_is_named(pretended, tmp_path):
     assert "failed: turn 1, kafka" in said
 
 
+@pytest.mark.long
 def test_when_every_leader_is_the_controller_its_row_says_so(pretended, tmp_path):
     document, _ = compare(pretended, tmp_path, ORDEAL_FAKE="one-leads-all")
     kill = next(r for r in document["figures"]["rows"] if r["key"] == "failover.page-cache.kill")

@@ -1,4 +1,4 @@
-"""Tests that run the real programs: shared helpers and the `slow` marker."""
+"""Tests that run the real programs: shared helpers and fixtures."""
 
 import sys
 from pathlib import Path
@@ -9,11 +9,6 @@ HERE = Path(__file__).resolve().parent
 for folder in (HERE.parent, HERE):
     if str(folder) not in sys.path:
         sys.path.insert(0, str(folder))
-
-
-def pytest_configure(config):
-    config.addinivalue_line("markers", "slow: takes minutes; left out of `./ordeal test --quick`")
-    config.addinivalue_line("markers", "long: its like is tested otherwise; only in `./ordeal test --long`")
 
 
 @pytest.fixture

@@ -10,6 +10,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent.parent
 TRIAL_TIMEOUT_S = 400
+UNTIL_CHECKED = ("--time", "150s", "--until-checked")  # the properties under test may follow
 
 
 def environment(runs: Path, **more: str) -> dict:
@@ -22,6 +23,13 @@ def command(*words: str) -> list[str]:
 
 def ordeal(runs: Path, *words: str, timeout_s: float = TRIAL_TIMEOUT_S, **more: str) -> subprocess.CompletedProcess:
     return subprocess.run(command(*words), capture_output=True, text=True, env=environment(runs, **more), timeout=timeout_s)
+
+
+def build(preset: str, *targets: str) -> Path:
+    """Builds targets of another preset, and returns its build directory."""
+    done = ordeal(ROOT / "runs", "build", "--preset", preset, *targets, timeout_s=3600, ORDEAL_BIN="")
+    assert done.returncode == 0, told(done)
+    return ROOT / "build" / preset
 
 
 def verdict(runs: Path) -> dict:

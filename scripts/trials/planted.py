@@ -4,7 +4,7 @@ import json
 import subprocess
 from pathlib import Path
 
-from harness import ordeal, told
+from harness import UNTIL_CHECKED, ordeal, told
 
 from ordeal import paths
 
@@ -32,7 +32,7 @@ def detected_in(run: Path, *options: str) -> set[str]:
 
 def audit_trial(runs: Path, workload: str, client: str, *options: str) -> None:
     """Runs a short trial with the default plan and settings, and audits its verdict."""
-    done = ordeal(runs, "run", "--workload", workload, "--client", client, "--time", "20s", "--rate", "1000", *options)
+    wanted = ",".join(sorted(CHECKED[workload]))
+    done = ordeal(runs, "run", "--workload", workload, "--client", client, *UNTIL_CHECKED, wanted, "--rate", "1000", *options)
     assert done.returncode == 0, told(done)
-    # Kafka's share groups start slowly, which can leave no time without faults in which two members compete for records.
-    assert CHECKED[workload] - ({"double-lock"} if "kafka" in options else set()) <= detected_in(runs / "latest")
+    assert CHECKED[workload] <= detected_in(runs / "latest")

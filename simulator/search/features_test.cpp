@@ -20,7 +20,7 @@ std::vector<std::string_view> planned_features(const scenario::Scenario& scenari
   });
 }
 
-TEST_CASE("plain seeds generate every pair of features") {
+TEST_CASE("plain seeds generate every pair of features" * doctest::test_suite("long")) {
   constexpr std::uint64_t kSeedsMax = 20'000;
   std::set<std::pair<std::string_view, std::string_view>> missing;
   for (const std::string_view first : feature_names())

@@ -271,8 +271,8 @@ wire::LeaveGroupResponse GroupShard::leave_consumers(Effects& out, Group& group,
   wire::LeaveGroupResponse response;
   std::set<std::string> leaving;
   for (const auto& one : request.members) {
-    const bool by_instance = one.member_id.empty() && one.group_instance_id;
-    const std::string* named = by_instance ? group.consumer.static_member(*one.group_instance_id) : nullptr;
+    const auto& instance = one.group_instance_id;
+    const std::string* named = instance && one.member_id.empty() ? group.consumer.static_member(*instance) : nullptr;
     const std::string& member_id = named != nullptr ? *named : one.member_id;
     const Code known = group.consumer.check_member(member_id, one.group_instance_id);
     response.members.push_back({one.member_id, one.group_instance_id, known});

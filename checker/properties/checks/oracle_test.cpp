@@ -206,7 +206,7 @@ TEST_CASE("lost, duplicate and order counts equal those of definitions on random
   CHECK(overtaken > 200);
 }
 
-TEST_CASE("wild histories: nothing crashes, nothing is reported that the second opinion does not share") {
+TEST_CASE("wild histories: nothing crashes, nothing is reported that the second opinion does not share" * doctest::test_suite("long")) {
   Random random(7);
   std::set<std::string> met;
   for (int round = 0; round < 2500; ++round) {

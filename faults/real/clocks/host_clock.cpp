@@ -40,6 +40,7 @@ Result<std::unique_ptr<HostClock>> HostClock::create(const std::filesystem::path
   }
   const Fd fd(::open(file.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0644));
   if (!fd || ::ftruncate(fd.get(), sizeof(ClockPage)) != 0) return fail_errno("creating " + file.string());
+  // NOLINTNEXTLINE(misc-const-correctness): placement new writes to it
   void* const memory = ::mmap(nullptr, sizeof(ClockPage), PROT_READ | PROT_WRITE, MAP_SHARED, fd.get(), 0);
   if (memory == MAP_FAILED) return fail_errno("mapping " + file.string());
   auto clock = std::make_unique<HostClock>();

@@ -136,6 +136,7 @@ int list(const char* /*path*/, void* into, fuse_fill_dir_t fill, off_t /*offset*
     struct stat status{};
     status.st_ino = entry->d_ino;
     status.st_mode = DTTOIF(entry->d_type);
+    // NOLINTNEXTLINE(bugprone-invalid-enum-default-initialization): the enum is a set of flags
     if (fill(into, entry->d_name, &status, 0, {}) != 0) break;
   }
   return 0;
@@ -214,6 +215,7 @@ void serve_passthrough(int device, Passthrough& files) {
   descriptors.rlim_cur = descriptors.rlim_max;
   ::setrlimit(RLIMIT_NOFILE, &descriptors);
   char name[] = "ordeal-disk";
+  // NOLINTNEXTLINE(misc-const-correctness): libfuse takes char**
   char* words[] = {name, nullptr};
   fuse_args arguments = FUSE_ARGS_INIT(1, words);
   const fuse_operations ops = passthrough::operations();

@@ -19,7 +19,7 @@ constexpr Duration kLauncherTimeout = 20s;  // a container's exit is reported th
 bool Outage::choose_victims(bool may_be_paused) {
   for (const std::string& host : resolution.targets) {
     bool any = false;
-    for (Managed* managed : world().on_host(host)) {
+    for (const Managed* managed : world().on_host(host)) {
       if (!managed->running() || managed->pids().empty() || (managed->paused && !may_be_paused)) continue;
       victims[managed->id] = managed->incarnation;
       any = true;

@@ -1,1 +1,1 @@
-"""The tests of ordeal-nemesis, by what they are about; nemesis_test.py runs them."""
+"""The tests of ordeal-nemesis on real namespaces, with small echo servers as nodes."""

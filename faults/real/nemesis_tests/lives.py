@@ -9,7 +9,10 @@ import subprocess
 import tempfile
 import time
 
+import pytest
 from nemesis_tests.driver import Nemesis, alive, network_namespaces, wait_until
+
+pytestmark = pytest.mark.alone  # these tests compare the network links of the whole machine
 
 
 def nemesis_pid(n):

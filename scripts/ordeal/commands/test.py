@@ -1,94 +1,139 @@
-"""`ordeal test`: every suite, or the tests beside some files, with their times; the last line is `N passed, N failed`."""
+"""`ordeal test`: builds and runs one tier of the tests. The last line is `N passed, N failed`."""
 
 import argparse
 import json
 import os
-import subprocess
+import sys
 import time
+import zlib
 
 from ordeal import paths
+from ordeal.arguments import seconds_of, shard_of
 from ordeal.cli import Parser
-from ordeal.dev import selection, suite_runner, suites
-from ordeal.errors import OrdealError, usage
-from ordeal.terminal import Terminal, seconds
+from ordeal.dev.testing import ctest, jobs, ledger, selection
+from ordeal.dev.testing.suites import CI, DEFAULT, LONG, SUITES, TIERS, Case, Result, suite_of
+from ordeal.dev.testing.summary import Summary
+from ordeal.errors import usage
+from ordeal.terminal import Terminal, count
 from ordeal.toolchain import build
+
+SUITE_NAMES = [suite.name for suite in SUITES]
 
 
 def parser() -> Parser:
-    names = ", ".join(s.name for s in suites.SUITES)
-    p = Parser("test", "Run Ordeal's tests. The command prints the duration of each suite and the full output of each failure.",
-               "  ./ordeal test --quick\n  ./ordeal test unit browser --junit build/tests.xml\n"
-               "  ./ordeal test broker/log/append.cpp\n  ./ordeal test --changed")
-    p.add_argument("what", nargs="*", metavar="SUITE|PATH", help=f"run only these suites ({names}), or build and run only the tests nearest to these files and directories "
-                        "(default: all)")
+    p = Parser(
+        "test",
+        "Run Ordeal's tests on all CPUs. The summary names every skipped test and shows the output of each failure.",
+        "  ./ordeal test --quick\n  ./ordeal test unit browser --junit build/tests.xml\n  ./ordeal test broker/log/append.cpp\n"
+        "  ./ordeal test --changed\n  ./ordeal test --long --budget 20m\n  ./ordeal test --long --stale --list",
+    )
+    what = f"run only these suites ({', '.join(SUITE_NAMES)}), or build and run only the tests nearest to these files and directories"
+    p.add_argument("what", nargs="*", metavar="SUITE|PATH", help=f"{what} (default: all)")
     p.add_argument("--changed", action="store_true", help="run the tests of the files that differ from the last commit")
-    depth = p.add_mutually_exclusive_group()
-    depth.add_argument("--quick", action="store_true", help="run a subset that takes a few minutes")
-    depth.add_argument("--long", action="store_true", help="also run the long trials, which the default run omits to stay within 40 minutes")
+    tier = p.add_mutually_exclusive_group()
+    tier.add_argument("--quick", action="store_true", help="leave out the slower tests")
+    tier.add_argument("--ci", action="store_true", help="also run short trials of Docker, SSH, Apache Kafka and the rolling upgrade")
+    tier.add_argument("--long", action="store_true", help="run the long tests, stalest first, and record their results")
+    p.add_argument("--budget", metavar="T", help="with --long: start no test after this time, such as 20m")
+    p.add_argument("--stale", action="store_true", help="with --long: leave out the tests that passed recently on unchanged code")
+    p.add_argument("--shard", metavar="I/N", help="run only part I of N of the tests")
+    p.add_argument("--list", action="store_true", help="list the tests instead of running them")
     p.add_argument("--junit", metavar="FILE", help="also write the results to this file, as JUnit XML")
     p.add_argument("--json", action="store_true", help="print the results as JSON")
     return p
 
 
 def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
-    level = suites.QUICK if arguments.quick else suites.LONG if arguments.long else suites.USUAL
-    known = {s.name: s for s in suites.SUITES}
-    names = [word for word in arguments.what if word in known]
-    files = selection.named(word for word in arguments.what if word not in known)
-    began, outcomes = time.monotonic(), []
-    if names or not (files or arguments.changed):
-        chosen = [known[name] for name in names] if names else [s for s in suites.SUITES if s.quick or not arguments.quick]
-        outcomes += suite_runner.SuiteRunner(terminal, level, chosen).run()
-    if files or arguments.changed:
-        outcomes += _beside(terminal, level, files, _changed() if arguments.changed else [])
-    return _sum(arguments, terminal, outcomes, time.monotonic() - began)
+    if (arguments.budget is not None or arguments.stale) and not arguments.long:
+        raise usage(f"{'--stale' if arguments.stale else '--budget'} applies only to the long tests", "add --long")
+    budget_s = None if arguments.budget is None else seconds_of(arguments.budget, "--budget")
+    if budget_s == 0:
+        raise usage("--budget must be more than 0")
+    index, shards = (1, 1) if arguments.shard is None else shard_of(arguments.shard)
+    chosen = _build(arguments, terminal)
+    summary = Summary(terminal, strict_skips=os.environ.get("CI") in ("true", "1"))
+    cases = _of_tier(arguments, jobs.find(chosen.files, {paths.build_dir() / name: files for name, files in chosen.cases.items()}))
+    if arguments.long and not (arguments.what or arguments.changed or arguments.list):
+        ledger.retain(cases)
+    cases = [case for job in jobs.group(cases) if zlib.crc32(job.name.encode()) % shards == index - 1 for case in job.cases]
+    past = ledger.Ledger(cases) if arguments.long else None
+    if past:
+        queue = past.ordered(jobs.group(case for case in cases if not arguments.stale or past.state(case) != ledger.FRESH))
+    else:  # trials take longest, and the many short unit tests fill the end
+        queue = sorted(jobs.group(cases), key=lambda job: (job.alone, bool(job.cases[0].program), job.cpus))
+    if arguments.list:
+        _list({case.id: past.state(case) if past else case.tier for job in queue for case in job.cases}, arguments.json, terminal)
+        return 0
+    if past:
+        _run_long(queue, past, budget_s, summary, terminal)
+        stale = sum(past.state(case) != ledger.FRESH for case in cases)
+        terminal.phase("stale", f"{stale} of {count(len(cases), 'long test')}; the results are in {ledger.FILE}")
+    else:
+        ctest.run(queue, terminal, summary.add)
+    summary.show()
+    if arguments.junit:
+        (paths.ROOT / arguments.junit).write_text(summary.as_junit(), encoding="utf-8")
+    if arguments.json:
+        print(json.dumps(summary.as_json()))
+    return summary.exit_code
 
 
-def _beside(terminal: Terminal, level: str, files: list[str], changed: list[str]) -> list[suite_runner.Outcome]:
-    """The tests of single files: only what they need is built."""
-    os.environ[build.DRAFT] = "1"  # also for the commands that tests start, which would compile the same files again
-    folder = paths.build_dir("dev")
-    build.ensure(terminal, ("build.ninja",))
-    table = selection.table(folder)
-    chosen = selection.choose([*files, *changed], table)
+def _build(arguments: argparse.Namespace, terminal: Terminal) -> selection.Chosen:
+    """Selects the test files, and builds what they need."""
+    files = selection.named(name for name in arguments.what if name not in SUITE_NAMES)
+    suites = [name for name in arguments.what if name in SUITE_NAMES] if arguments.what or arguments.changed else SUITE_NAMES
+    if not suites:
+        os.environ[build.DRAFT] = "1"
+    build.ensure(terminal, () if suites else ("build.ninja",))
+    changed = selection.changed() if arguments.changed else []
+    chosen = selection.choose([*files, *changed], selection.table(paths.build_dir()), suites, by_subject=arguments.long)
     for name in chosen.alone:
         if name in files:
             raise usage(f"there is no test for {name} in its directory or a parent directory", "./ordeal test runs all tests")
         terminal.line(f"  {name} has no test in its directory or a parent directory")
-    if targets := chosen.targets():  # none would mean everything
+    if not suites and (targets := chosen.targets()):
         build.ensure(terminal, targets)
-    outcomes = []
-    for suite in chosen.suites():
-        began = time.monotonic()
-        outcomes.append(suite_runner.Outcome(suite, suite.run(terminal, level), time.monotonic() - began))
-        suite_runner.show(terminal, outcomes[-1])
-    return outcomes
+    os.environ.setdefault("ORDEAL_BIN", str(paths.build_dir() / "bin"))  # no test rebuilds a program that others are running
+    # Tests start Python thousands of times, so it must neither recompile its modules nor go through a version manager's shim.
+    os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
+    os.environ["PATH"] = os.pathsep.join([os.path.dirname(sys.executable), *os.get_exec_path()])
+    return chosen
 
 
-def _changed() -> list[str]:
-    """What differs from the last commit, new files too."""
-    command = ["git", "status", "--porcelain", "-z", "--no-renames", "--untracked-files=all"]
-    done = subprocess.run(command, cwd=paths.ROOT, capture_output=True, text=True)
-    if done.returncode != 0:
-        raise OrdealError("git could not list the changed files", "name the files instead", detail=done.stderr)
-    return [line[3:] for line in done.stdout.split("\0") if line]
+def _of_tier(arguments: argparse.Namespace, found: list[Case]) -> list[Case]:
+    """A named suite or test file without default tests contributes those of its first tier, so that it does not pass unseen."""
+    tiers = (LONG,) if arguments.long else (DEFAULT, CI) if arguments.ci else (DEFAULT,)
+    wanted = {case for case in found if case.tier in tiers}
+    for name in () if arguments.long else arguments.what:
+        name = name if name in SUITE_NAMES else selection.named([name])[0]
+        own = [case for case in found if name in (case.file, suite_of(case.file).name)]
+        first = min((case.tier for case in own), key=TIERS.index, default=DEFAULT)
+        wanted |= {case for case in own if case.tier == first}
+    if arguments.what and not wanted:
+        hint = "leave out --long" if arguments.long else "add --ci or --long"
+        raise usage(f"{' '.join(arguments.what)}: there are no {tiers[0]} tests", hint)
+    return [case for case in found if case in wanted and not (arguments.quick and case.slow)]
 
 
-def _sum(arguments: argparse.Namespace, terminal: Terminal, outcomes: list[suite_runner.Outcome], took_s: float) -> int:
-    passed, failed, skipped = (sum(o.count(key) for o in outcomes) for key in ("passed", "failed", "skipped"))
-    slowest = suite_runner.slowest(outcomes)
-    if arguments.junit:
-        suite_runner.write_junit(arguments.junit, outcomes)
-    if arguments.json:
-        print(json.dumps({"exit": 1 if failed else 0, "passed": passed, "failed": failed, "skipped": skipped, "seconds": round(took_s, 1),
-                          "failures": [f for o in outcomes for r in o.results for f in r.failures],
-                          "slowest": [{"seconds": round(took, 2), "name": name} for took, name in slowest]}))
-    terminal.line()
-    if slowest:
-        terminal.line("slowest tests:")
-        for took, name in slowest:
-            terminal.line(f"  {seconds(took):>9}  {name}")
-    suite_runner.repeat_failures(terminal, outcomes)
-    terminal.line(f"tests took {seconds(took_s)}{f'; {skipped} skipped' if skipped else ''}" + ("; next: fix the failures above" if failed else ""))
-    terminal.line(f"{passed} passed, {failed} failed")
-    return 1 if failed else 0
+def _run_long(queue: list[jobs.Job], past: ledger.Ledger, budget_s: float | None, summary: Summary, terminal: Terminal) -> None:
+    """CTest lets light jobs overtake heavy ones, so it gets only as many at a time as the budget is expected to cover."""
+
+    def record(results: list[Result]) -> None:
+        past.record(results)
+        summary.add(results)
+
+    if budget_s is None:
+        return ctest.run(queue, terminal, record)
+    deadline = time.time() + budget_s
+    while queue and (left_s := deadline - time.time()) > 0:
+        size = past.fitting(queue, left_s)
+        ctest.run(queue[:size], terminal, record, deadline)
+        queue = queue[size:]
+
+
+def _list(states: dict[str, str], as_json: bool, terminal: Terminal) -> None:
+    if as_json:
+        print(json.dumps({"exit": 0, "tests": [{"id": name, "state": state} for name, state in states.items()]}))
+    else:
+        terminal.lines(f"{state:<9} {name}" for name, state in states.items())
+    terminal.line(count(len(states), "test"))

@@ -26,6 +26,16 @@ def of(names: list[str]) -> list[list[str]]:
     return found
 
 
+def first_includes(batch: list[str]) -> dict[str, str]:
+    """Maps headers to a source that includes them first. Such a header compiles alone if that source does."""
+    found = {}
+    for source in (name for name in batch if name.endswith(".cpp")):
+        first = re.match(r'(?://.*\n|\n)*#include "(.+\.h)"', (paths.ROOT / source).read_text(errors="replace"))
+        if first and first[1] in batch:
+            found[first[1]] = source
+    return found
+
+
 def is_clean(command: tuple[str, ...], batch: list[str]) -> bool:
     """A finding may also come from the concatenation, so only a check of the single files can report one."""
     headers = [name for name in batch if name.endswith(".h")]

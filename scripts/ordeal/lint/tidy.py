@@ -10,18 +10,21 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from ordeal import capacity, paths
+from ordeal import paths
 from ordeal.errors import OrdealError
 from ordeal.lint import batches, tools
 from ordeal.lint.cleared import Cleared
 from ordeal.locks import locked
 from ordeal.terminal import Terminal
+from ordeal.toolchain import build
 
-CLANG_TIDY = ("clang-tidy-19", "--quiet")
+CLANG_TIDY = ("clang-tidy-22", "--quiet")  # earlier versions spend nine tenths of their time on system headers
 ALONE = "--header-filter=^$"  # ignore findings in included files
 COMPILE_ONLY = "--checks=-*,bugprone-macro-parentheses"  # one check is required, and this one needs no syntax tree
 CONFIGURE = ("cmake", "--preset", "lint")  # this preset compiles each file separately
-CONCURRENCY = 2  # each process needs up to a gigabyte
+PRECOMPILE = ("clang++-22", "-std=c++23", "-O2", "-w", "-fpch-instantiate-templates", "-x", "c++-header", "cmake/precompiled.h")
+ASIO = ("-DORDEAL_WITH_ASIO", "-DBOOST_ASIO_SEPARATE_COMPILATION", "-DBOOST_ASIO_NO_DEPRECATED")
+PRECOMPILE_FROM = 20  # for fewer files, precompiling takes longer than it saves
 
 
 def check(terminal: Terminal, names: list[str]) -> tools.Outcome:
@@ -31,15 +34,16 @@ def check(terminal: Terminal, names: list[str]) -> tools.Outcome:
     try:
         _prepare(directory)
         cleared = Cleared(directory, _settings(directory))
+        keys = {name: cleared.key(name) for name in names}
+        names = [name for name in names if not cleared.knows(keys[name])]
+        precompiled = _precompile(directory) if len(names) >= PRECOMPILE_FROM else ()
     except OrdealError as error:
         total.broken, total.output = error.message, error.detail
         return total
     command = (*CLANG_TIDY, "-p", str(directory))
-    keys = {name: cleared.key(name) for name in names}
-    names = [name for name in names if not cleared.knows(keys[name])]
-    with ThreadPoolExecutor(min(CONCURRENCY, capacity.cpus())) as pool:
+    with ThreadPoolExecutor(build.jobs()) as pool:
         grouped = batches.of(names)
-        outcomes = itertools.chain.from_iterable(pool.map(lambda batch: _check_batch(command, batch), grouped))
+        outcomes = itertools.chain.from_iterable(pool.map(lambda batch: _check_batch(command, batch, precompiled), grouped))
         for number, name in enumerate(itertools.chain.from_iterable(grouped), 1):
             terminal.live("lint", f"clang-tidy {number}/{len(names)}", name)
             one = next(outcomes)
@@ -54,10 +58,22 @@ def check(terminal: Terminal, names: list[str]) -> tools.Outcome:
     return total
 
 
-def _check_batch(command: tuple[str, ...], batch: list[str]) -> list[tools.Outcome]:
+def _check_batch(command: tuple[str, ...], batch: list[str], precompiled: tuple[str, ...]) -> list[tools.Outcome]:
     """Each file of a clean batch must still compile alone, because its neighbors can hide a missing include."""
-    rest = (ALONE, COMPILE_ONLY) if len(batch) > 1 and batches.is_clean(command, batch) else (ALONE,)
-    return [tools.run("clang-tidy", (*command, *rest), [name]) for name in batch]
+    if len(batch) == 1 or not batches.is_clean(command, batch):
+        return [tools.run("clang-tidy", (*command, ALONE), [name]) for name in batch]
+    compile_only, covered = (*command, ALONE, COMPILE_ONLY, *precompiled), batches.first_includes(batch)
+    outcomes = {name: tools.run("clang-tidy", compile_only, [name]) for name in batch if name not in covered}
+    for header, source in covered.items():
+        outcomes[header] = tools.Outcome("clang-tidy", 1) if outcomes[source].ok else tools.run("clang-tidy", compile_only, [header])
+    return [outcomes[name] for name in batch]
+
+
+def _precompile(directory: Path) -> tuple[str, ...]:
+    """Precompiles the third-party headers as the build does, and returns the options that use them."""
+    target = set(re.findall(r" (-m\S+|-fsigned-char|-ffp-\S+)", (directory / "compile_commands.json").read_text()))
+    _run(*PRECOMPILE, *ASIO, *target, "-o", str(directory / "tidy.pch"))
+    return "--extra-arg=-O2", "--extra-arg=-include-pch", f"--extra-arg={directory / 'tidy.pch'}"
 
 
 def _prepare(directory: Path) -> None:

@@ -1,10 +1,10 @@
 """Splits the seeds of a soak test among the jobs of a CI matrix."""
 
 import json
-import re
 from collections.abc import Sequence
 from pathlib import Path
 
+from ordeal.arguments import shard_of
 from ordeal.errors import usage
 
 FILE = "soak.json"
@@ -13,10 +13,7 @@ FILE = "soak.json"
 def of(shard: str | None, seeds: Sequence[int]) -> Sequence[int]:
     if shard is None:
         return seeds
-    found = re.fullmatch(r"(\d+)/(\d+)", shard)
-    if not found or not 1 <= int(found[1]) <= int(found[2]):
-        raise usage(f"--shard {shard}: write I/N, where I is from 1 to N", "for example, --shard 2/4")
-    index, shards = int(found[1]), int(found[2])
+    index, shards = shard_of(shard)
     if shards > len(seeds):
         raise usage(f"--shard {shard}: there are only {len(seeds)} seeds", "use fewer shards")
     return seeds[(index - 1) * len(seeds) // shards : index * len(seeds) // shards]

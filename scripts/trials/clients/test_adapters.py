@@ -13,7 +13,7 @@ import time
 from pathlib import Path
 
 import pytest
-from harness import ordeal, processes_of, start, told, until, until_driving, verdict
+from harness import UNTIL_CHECKED, ordeal, processes_of, start, told, until, until_driving, verdict
 
 from ordeal import paths
 from ordeal.config import clients
@@ -69,7 +69,7 @@ def encoded(text: str) -> str:
     return base64.b64encode(text.encode()).decode()
 
 
-@pytest.fixture(params=("java", "python"))
+@pytest.fixture(params=(pytest.param("java", marks=pytest.mark.ci), "python"))
 def adapter(request):
     clients.make_ready(request.param, "", Terminal())
     adapter = Adapter(clients.workload(request.param, "")["adapter_argv"])
@@ -204,9 +204,10 @@ def test_a_client_host_whose_adapter_fails_has_failed_itself(cluster, tmp_path, 
         assert last["ok"] == last["sends"] > 0 and last["reads"] > 0
 
 
-@pytest.mark.parametrize("client", ("java", "python"))
+@pytest.mark.long
+@pytest.mark.parametrize("client", ("java", pytest.param("python", marks=pytest.mark.ci)))
 def test_a_trial_driven_through_an_adapter_passes_and_says_what_drove_it(tmp_path, client):
-    done = ordeal(tmp_path, "run", "--client", client, "--plan", "kills", "--seed", "3", "--time", "12s", "--clients", "1")
+    done = ordeal(tmp_path, "run", "--client", client, "--plan", "kills", "--seed", "3", *UNTIL_CHECKED, "--rate", "400", "--clients", "1")
     assert done.returncode == 0, told(done)
     trial = json.loads((tmp_path / "latest" / "trial.json").read_text())
     assert trial["versions"][f"client {client}"].split()[0] in ("kafka-clients", "confluent-kafka")
@@ -231,6 +232,7 @@ def adapters_of(run) -> list[int]:
     return found
 
 
+@pytest.mark.long
 def test_an_adapter_that_is_killed_in_the_middle_of_a_trial_makes_no_verdict(tmp_path):
     child = start(tmp_path, "run", "--client", "python", "--plan", "none", "--time", "60s", "--clients", "1", "--seed", "1")
     adapter = until(lambda: adapters_of(until_driving(tmp_path)), 60, "an adapter at work")[0]
@@ -240,6 +242,7 @@ def test_an_adapter_that_is_killed_in_the_middle_of_a_trial_makes_no_verdict(tmp
     assert not (tmp_path / "latest" / "verdict.json").exists()
 
 
+@pytest.mark.long
 def test_a_broker_that_refuses_retries_wrongly_is_caught_with_the_java_client_too(tmp_path):
     """The client begins a new epoch by itself and says nothing; the adapter reads off the requests and answers what was refused."""
     clients.make_ready("java", "", Terminal())

@@ -65,6 +65,7 @@ def committed(cluster, group: str) -> list[int]:
     return found
 
 
+@pytest.mark.cpus(0.2)
 def test_a_group_shares_its_topic_and_survives_its_coordinator(brokers):
     fill(brokers, range(300))
     members = [consumer(brokers, "g"), consumer(brokers, "g")]
@@ -88,6 +89,7 @@ def test_a_group_shares_its_topic_and_survives_its_coordinator(brokers):
         one.close()
 
 
+@pytest.mark.cpus(0.2)
 def test_a_transaction_takes_records_and_offsets_together(brokers):
     fill(brokers, range(60))
     producer = Producer(QUIET | {"bootstrap.servers": brokers.bootstrap, "transactional.id": "t"})
@@ -132,6 +134,7 @@ def test_a_transaction_takes_records_and_offsets_together(brokers):
     assert "FENCED" in fenced.value.args[0].name()
 
 
+@pytest.mark.cpus(0.2)
 def test_kcat_reads_as_a_member_of_a_group(brokers):
     fill(brokers, range(90))
     done = subprocess.run(["kcat", "-b", brokers.bootstrap, "-G", "kcats", "-q", "-c", "90", "-X", "auto.offset.reset=earliest", "in"],

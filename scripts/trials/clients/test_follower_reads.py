@@ -89,7 +89,7 @@ def move(cluster, topics, brokers):
     until(lambda: not placed.admin_client(cluster).moving(), 30, "the reassignments are complete")
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_readers_lose_and_repeat_nothing_when_their_follower_leaves_or_dies(racked, franz):  # noqa: F811
     readers = Readers(racked.start(), franz, [1, 2, 4])
     readers.are_sent_there()

@@ -112,6 +112,7 @@ def java_class_path(tmp_path_factory):
     return f"{listing.parent}/classes:{listing.read_text()}"
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("codec", CODECS)
 def test_java_writes_and_reads_with_the_newest_versions(cluster, java_class_path, codec):
     done = subprocess.run(["java", "-cp", java_class_path, "ordeal.ClientTest", cluster.bootstrap, f"java-{codec}", codec],

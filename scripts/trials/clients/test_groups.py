@@ -198,6 +198,7 @@ def test_python_and_librdkafka_share_a_group(cluster):
     one.close()
 
 
+@pytest.mark.long
 def test_a_java_group_with_the_newest_versions(cluster, java_class_path):  # noqa: F811
     topic(cluster, "java-group", 300)
     done = subprocess.run(["java", "-cp", java_class_path, "ordeal.GroupTest", cluster.bootstrap, "java-group", "300"], capture_output=True, text=True,

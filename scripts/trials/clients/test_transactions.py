@@ -212,6 +212,7 @@ def test_coordinators_and_leaders_may_die(cluster):
     sees(cluster, "deaths", kept)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("protocol", ["newest"])
 def test_java_commits_aborts_fences_and_looks_for_what_hangs(cluster, java_class_path, protocol):  # noqa: F811
     done = subprocess.run(["java", "-cp", java_class_path, "ordeal.TransactionTest", cluster.bootstrap, f"java-{protocol}"],

@@ -5,7 +5,7 @@ import signal
 import subprocess
 
 import pytest
-from harness import ROOT, events, kill, ordeal, processes_of, row, start, told, until, until_driving, verdict
+from harness import ROOT, UNTIL_CHECKED, events, kill, ordeal, processes_of, row, start, told, until, until_driving, verdict
 
 # Each kind once and certainly, so that a pass says something about all of them.
 PLAN = """name: containers
@@ -25,6 +25,7 @@ def containers(docker: dict) -> str:
     return done.stdout
 
 
+@pytest.mark.long
 def test_three_brokers_in_containers(docker):
     done = subprocess.run([str(ROOT / "compose" / "smoke.sh")], capture_output=True, text=True, timeout=600, env={**os.environ, **docker})
     if done.returncode == 77:
@@ -32,9 +33,10 @@ def test_three_brokers_in_containers(docker):
     assert done.returncode == 0, done.stdout + done.stderr
 
 
+@pytest.mark.long
 def test_containers_are_cut_killed_paused_and_restarted_by_the_same_code(docker, tmp_path):
     (tmp_path / "plan.yaml").write_text(PLAN)
-    done = ordeal(tmp_path, "run", "--target", "compose", "--plan", str(tmp_path / "plan.yaml"), "--seed", "2", "--time", "45s", "--rate", "1000", **docker)
+    done = ordeal(tmp_path, "run", "--target", "compose", "--plan", str(tmp_path / "plan.yaml"), "--seed", "2", *UNTIL_CHECKED, "--rate", "1000", **docker)
     assert done.returncode == 0, told(done)
     begun = {e["id"]: e["evidence"] for e in events(tmp_path) if e["event"] == "fault.begin" and e["verified"]}
     healed = {e["id"]: e["evidence"] for e in events(tmp_path) if e["event"] == "fault.heal" and e["verified"]}
@@ -47,6 +49,7 @@ def test_containers_are_cut_killed_paused_and_restarted_by_the_same_code(docker,
     assert containers(docker) == ""
 
 
+@pytest.mark.long
 def test_a_container_that_somebody_else_kills_is_a_crash(docker, tmp_path):
     child = start(tmp_path, "run", "--target", "compose", "--plan", "none", "--seed", "2", "--time", "20s", "--rate", "500", **docker)
     run = until_driving(tmp_path)
@@ -57,6 +60,7 @@ def test_a_container_that_somebody_else_kills_is_a_crash(docker, tmp_path):
     assert "broker n2 exited unexpectedly with code 137" in said and not processes_of(run)
 
 
+@pytest.mark.long
 def test_when_the_harness_is_killed_the_brokers_end_too_and_the_next_trial_sweeps_up(docker, tmp_path):
     child = start(tmp_path, "run", "--target", "compose", "--plan", "none", "--seed", "2", "--time", "60s", "--rate", "500", **docker)
     run = until_driving(tmp_path)

@@ -6,12 +6,20 @@ import sys
 
 import pytest
 from compose_files import compose_file, kafka_variables
-from harness import ordeal, row, start, told, until, verdict
+from harness import UNTIL_CHECKED, ordeal, row, start, told, until, verdict
 from user_clusters import LIGHT, LINK_FAULTS, PROCESS_FAULTS, healed, kill_during_fault, one_after_another, write_plan
 
 from ordeal.testbed import projects
 
 pytestmark = [pytest.mark.long, pytest.mark.usefixtures("compose")]
+
+
+@pytest.mark.ci
+def test_a_short_trial_passes(image, tmp_path):
+    faults = PROCESS_FAULTS | {"net.partition": {}}
+    plan = write_plan(tmp_path, one_after_another(faults))
+    done = ordeal(tmp_path, "run", *compose_file(tmp_path, image), *plan, *UNTIL_CHECKED, *LIGHT)
+    assert done.returncode == 0 and healed(tmp_path).keys() == faults.keys(), told(done)
 
 
 @pytest.mark.parametrize("published", [True, False])

@@ -7,6 +7,7 @@ from harness import ordeal, told
 KAFKA = ("--target", "kafka", "--set", "broker.session.timeout.ms=3000", "--set", "broker.heartbeat.interval.ms=500", "--rate", "300")
 
 
+@pytest.mark.long
 def test_exactly_once_holds_on_kafka_under_kills_and_pauses(tmp_path):
     pipelines.exactly_once_holds(tmp_path, *KAFKA, "--seed", "21")
 
@@ -39,9 +40,14 @@ def test_groups_and_transactions_at_will_pass_on_kafka(tmp_path, workload, plan)
 @pytest.mark.long
 def test_members_of_the_consumer_protocol_are_judged_on_kafka(tmp_path):
     # Who coordinates a group is not known of brokers that are only watched.
-    pipelines.consumer_protocol_holds(tmp_path, *KAFKA, "--group-protocol", "consumer", "--seed", "26", "--time", "30s", killed="leader(t/0)")
+    pipelines.consumer_protocol_holds(tmp_path, *KAFKA, "--group-protocol", "consumer", "--seed", "26", killed="leader(t/0)")
 
 
 @pytest.mark.long
 def test_a_queue_is_judged_on_kafka(tmp_path):
-    pipelines.a_queue_holds(tmp_path, *KAFKA, "--client", "native", "--seed", "27", "--time", "25s")
+    pipelines.a_queue_holds(tmp_path, *KAFKA, "--client", "native", "--seed", "27")
+
+
+@pytest.mark.long
+def test_share_locks_are_exclusive_and_expire_on_kafka(tmp_path):
+    pipelines.locks_are_exclusive_and_expire(tmp_path, *KAFKA, "--client", "native", "--seed", "28")

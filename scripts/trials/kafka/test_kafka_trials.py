@@ -7,7 +7,7 @@ in CI they fail instead.
 import json
 
 import pytest
-from harness import ROOT, events, ordeal, row, told, verdict
+from harness import ROOT, UNTIL_CHECKED, events, ordeal, row, told, verdict
 
 from ordeal.targets import kafka_files
 
@@ -16,7 +16,7 @@ name: two-leaders
 min_faults: 2
 steps:
   - {id: kill, when: 4s, do: proc.kill, on: leader(t/0), hold: 1s, required: true}
-  - {id: cut, when: 14s, do: net.partition, on: leader(t/1), params: {shape: brokers-not-clients}, hold: 4s, required: true}
+  - {id: cut, when: {after: kill, delay: 5s}, do: net.partition, on: leader(t/1), params: {shape: brokers-not-clients}, hold: 4s, required: true}
 """
 SETTINGS = ("--set", "broker.session.timeout.ms=3000", "--set", "broker.heartbeat.interval.ms=500")
 
@@ -34,11 +34,12 @@ def leaders(trace: list[dict]) -> dict:
     return told_last
 
 
+@pytest.mark.ci
 def test_kafka_survives_a_killed_and_a_cut_off_leader_and_is_seen_to(tmp_path):
     plan = tmp_path / "plan.yaml"
     plan.write_text(PLAN)
     runs = tmp_path / "runs"
-    done = ordeal(runs, "run", "--target", "kafka", "--plan", str(plan), "--seed", "4", "--time", "25s", *SETTINGS)
+    done = ordeal(runs, "run", "--target", "kafka", "--plan", str(plan), "--seed", "4", *UNTIL_CHECKED, "--rate", "500", *SETTINGS)
     assert done.returncode == 0, told(done)
     found, run = verdict(runs), (runs / "latest").resolve()
     assert found["counts"]["sends_ok"] > 1000 and found["counts"]["partitions_drained"] == found["counts"]["partitions"]
@@ -56,7 +57,7 @@ def test_kafka_survives_a_killed_and_a_cut_off_leader_and_is_seen_to(tmp_path):
     assert victim == [f"n{first['n']}"]
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_the_native_client_speaks_with_kafka(tmp_path):
     done = ordeal(tmp_path, "run", "--target", "kafka", "--client", "native", "--plan", "none", "--seed", "5", "--time", "8s")
     assert done.returncode == 0, told(done)

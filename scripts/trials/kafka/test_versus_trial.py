@@ -5,11 +5,13 @@ Says nothing about how the two compare: one turn of a second each on a machine t
 
 import json
 
+import pytest
 from harness import ordeal, told
 
 from ordeal.bench.versus import NOTHING
 
 
+@pytest.mark.long
 def test_both_brokers_are_measured_and_nothing_acknowledged_is_missing(tmp_path):
     done = ordeal(tmp_path, "bench", "versus", "--target", "kafka", "--quick", "--preset", "dev", "--json")
     assert done.returncode == 0, told(done)

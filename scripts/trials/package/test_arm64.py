@@ -34,6 +34,6 @@ def test_checksums_codecs_logs_and_histories(tmp_path):
     root, build = sysroot(), ROOT / "build" / "arm64"
     programs = [build / room / f"ordeal_{room.partition('/')[2]}_test" for room in ROOMS]
     command = [sys.executable, "-m", "ordeal", "build", "--preset", "arm64", *(program.name for program in programs)]
-    subprocess.run(command, env=environment(tmp_path, ORDEAL_SYSROOT=str(root)), check=True)
+    subprocess.run(command, env=environment(tmp_path, ORDEAL_SYSROOT=str(root), ORDEAL_BIN=""), check=True)
     for program in programs:
         subprocess.run(["qemu-aarch64-static", "-L", root, program], cwd=ROOT, check=True)

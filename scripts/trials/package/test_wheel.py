@@ -30,7 +30,7 @@ def test_fails(ordeal_trial):
 """
 
 
-@pytest.fixture(scope="module", params=[OLDEST, *([] if OLDEST == "trixie" else [pytest.param("trixie", marks=pytest.mark.long)])])
+@pytest.fixture(scope="module", params=[pytest.param(suite, marks=pytest.mark.long) for suite in sorted({OLDEST, "trixie"})])
 def system(request, wheel, tmp_path_factory):
     system = System(tmp_path_factory.mktemp("system"), wheel, request.param)
     system.run("command -v cc c++ git nft ip", 1)

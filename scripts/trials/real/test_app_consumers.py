@@ -19,6 +19,7 @@ APPEND = 'with open(os.environ["ORDEAL_SHARED_DIR"] + "/my bills", "a") as file:
 PARSE = '        order = json.loads(message.value() or "{}")\n'
 
 
+@pytest.mark.long
 def test_a_consumer_that_ignores_the_errors_of_its_http_sink_loses_inputs(tmp_path):
     command, declared = apps.changed(tmp_path, "loop.py", (PRODUCE, POST_ONCE)), {"env": {"no_proxy": "*"}, "settle_s": 2, "rate": 100}
     options = ("--app-sink", "http", "--app-expect", "1")

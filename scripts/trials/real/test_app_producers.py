@@ -48,6 +48,7 @@ def test_an_outbox_relay_is_at_least_once(tmp_path):
     apps.passes(tmp_path, command, "at-least-once", *feed[:2], **SHORT)
 
 
+@pytest.mark.long
 def test_an_outbox_relay_that_deletes_first_loses_inputs(tmp_path):
     command, feed = outbox("--delete-first")
     # The first incarnation loses nothing if the partition only drops an acknowledgement. The second never reaches a broker.

@@ -24,7 +24,7 @@ def test_transactions_are_exactly_once_under_every_fault_of_an_instance(tmp_path
     assert (tmp_path / "latest" / "app" / "instance-2" / "output.log").is_file()
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_committing_first_loses_and_can_be_checked_again(tmp_path):
     command = apps.python("loop.py", "--commit-first")
     explanation = apps.fails(tmp_path, command, "at-least-once", "app-lost-input", "offsets are committed before the output", settle_s=2)
@@ -93,7 +93,6 @@ def test_committing_last_duplicates_and_loses_nothing(tmp_path):
     assert again.returncode == 1 and "no transaction around" in again.stdout, told(again)
 
 
-@pytest.mark.long
 def test_a_loop_that_reverses_its_batches_violates_key_order(tmp_path):
     command = apps.changed(tmp_path, "loop.py", ("in batch:", "in batch[::-1]:"))
     apps.fails(tmp_path, command, "at-least-once", "app-key-order", "sent them in this order", keys=5, **NO_FAULTS)
@@ -159,6 +158,7 @@ REQUEST_AND_FLUSH = """import urllib.request
     producer.flush()"""
 
 
+@pytest.mark.long
 def test_a_service_a_built_in_address_and_a_template_reach_the_application(tmp_path):
     requested = []
 
@@ -197,6 +197,7 @@ def test_a_service_a_built_in_address_and_a_template_reach_the_application(tmp_p
 SASL = '"security.protocol": "sasl_plaintext", "sasl.mechanism": "PLAIN", "sasl.username": "a", "sasl.password": "b", '
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("application", "message"),
     [

@@ -96,6 +96,7 @@ def test_a_dead_broker_is_removed_only_if_it_is_named(grown, tmp_path):
     assert sorted(placed.read(grown, "t", 4)) == VALUES
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("grown", [{"ordeal.auto.balance.interval.ms": 100}], indirect=True)
 def test_the_broker_balances_by_itself_and_empties_one_that_is_cordoned(grown):
     until(lambda: spread(grown) == EVEN, 30, "replicas and leaders are even")
@@ -119,6 +120,7 @@ def test_a_cordoned_broker_gets_no_replicas(grown, tmp_path):
     assert spread(grown)[0] == {1: 12, 2: 12, 3: 12}
 
 
+@pytest.mark.long
 def test_reassignments_and_elections_are_split_into_requests(grown, monkeypatch):
     monkeypatch.setattr("ordeal.balance.cluster.PARTITIONS_PER_REQUEST", 3)
     admin, moves = placed.admin_client(grown), {("t", number): [4, *brokers[1:]] for number, brokers in enumerate(ON_THREE)}
@@ -128,6 +130,7 @@ def test_reassignments_and_elections_are_split_into_requests(grown, monkeypatch)
     assert admin.elect(moves) == []
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("role", ["leader", pytest.param("follower", marks=pytest.mark.long)])
 def test_a_throttle_limits_the_rate_of_a_reassignment(grown, role):
     admin = placed.admin_client(grown)

@@ -5,9 +5,11 @@ That holds for a million offsets as for these; more would only take longer to wr
 
 import json
 
+import pytest
 from harness import ordeal, told
 
 
+@pytest.mark.long
 def test_taking_over_many_offsets_replays_few_records(tmp_path):
     done = ordeal(tmp_path, "bench", "coordinator", "--quick", "--preset", "dev", "--json")
     assert done.returncode == 0, told(done)

@@ -2,11 +2,13 @@
 
 import json
 
+import pytest
 from harness import ordeal, told
 
 from ordeal.bench.scale import COLUMNS
 
 
+@pytest.mark.long
 def test_the_scale_benchmark_creates_writes_and_recovers_many_partitions(tmp_path):
     done = ordeal(tmp_path, "bench", "broker", "--only", "scale", "--quick", "--preset", "dev", "--json")
     assert done.returncode == 0, told(done)

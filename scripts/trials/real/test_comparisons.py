@@ -18,6 +18,7 @@ def run(runs, *arguments):
     return found
 
 
+@pytest.mark.long
 def test_two_binaries_get_the_same_faults(tmp_path):
     binary = tmp_path / "other build"
     binary.write_text(f'#!/bin/sh\ntouch "$0.used"\nexec {paths.binary("ordeal-broker")} "$@"\n')

@@ -3,11 +3,15 @@
 import tempfile
 from pathlib import Path
 
-from harness import ordeal, told, verdict
+import pytest
+from harness import UNTIL_CHECKED, ordeal, told, verdict
+from user_clusters import write_plan
 
 
-def test_brokers_on_tmpfs_keep_up():
+@pytest.mark.long
+def test_brokers_on_tmpfs_keep_up(tmp_path):
+    plan = write_plan(tmp_path, [{"when": {"operations": 600}, "do": "proc.restart", "on": "n1", "hold": "100ms"}])
     with tempfile.TemporaryDirectory(dir="/dev/shm") as directory:
-        done = ordeal(Path(directory), "run", "--workload", "log", "--plan", "none", "--time", "3s", "--rate", "300", "--seed", "1")
+        done = ordeal(Path(directory), "run", "--workload", "log", *plan, *UNTIL_CHECKED, "--rate", "300", "--seed", "1")
         assert done.returncode == 0, told(done)
         assert verdict(Path(directory))["counts"]["sends_ok"] > 300

@@ -12,7 +12,7 @@ from harness import ordeal, told
 
 from ordeal.validation.corpus_real import PLANS
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.long
 
 
 # One of each kind; all of them take half an hour: ./ordeal corpus --real.

@@ -138,6 +138,7 @@ def test_the_benchmark_of_faults_measures_each_facility(tmp_path):
     assert set(found) == {"plain", "links", "mount", "fuse"} and all(one["mb_per_s"]["median"] > 0 for one in found.values())
 
 
+@pytest.mark.long
 def test_a_broker_that_exits_late_is_restarted_although_the_next_fault_has_no_effect(tmp_path):
     """A broker may exit some time after a disk fault has healed. The test kills it in its place, during a fault that matches no file."""
     steps = [

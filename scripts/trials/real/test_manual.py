@@ -43,6 +43,7 @@ class Reader:
         return row(verdict(self.runs), "lost-write")
 
 
+@pytest.mark.long
 def test_the_tutorial_loses_writes_and_reports_them(tmp_path):
     reader = Reader("start/tutorial.md", tmp_path)
     _, lose, read, check, _, _ = reader.commands()

@@ -9,7 +9,7 @@ from harness import ordeal, told
 @pytest.mark.parametrize(
     "arguments",
     [
-        ("--time", "10s"),
+        ("--time", "10s", "--rate", "300"),
         pytest.param(("--time", "20s", "--workload", "log", "--client", "java", "--rate", "1000"), marks=pytest.mark.long),
         pytest.param(("--time", "20s", "--workload", "full", "--nodes", "3"), marks=pytest.mark.long),
     ],

@@ -28,6 +28,7 @@ def acted(runs) -> list[dict]:
     return [e for e in events(runs) if e["event"] == "fault.begin" and e.get("verified")]
 
 
+@pytest.mark.long
 def test_a_cluster_that_runs_already_is_tried_with_pauses_and_cuts_of_clients(running, tmp_path):
     done = ordeal(tmp_path, "run", "--target", "external", "--bootstrap", running.bootstrap.split(",")[1], "--seed", "3", "--time", "25s", "--rate", "1000")
     assert done.returncode == 0, told(done)
@@ -55,6 +56,7 @@ def test_the_links_of_clients_to_an_external_cluster_can_be_impaired(running, tm
     assert done.returncode == 0, told(done)
 
 
+@pytest.mark.long
 def test_the_documented_example_tries_a_broker_by_its_command_line(tmp_path):
     done = ordeal(tmp_path, "run", "--target", str(EXAMPLE), "--seed", "5", "--time", "25s", "--rate", "1000",
                   ORDEAL_BROKER=FOREIGN.format(program=paths.binary("ordeal-broker")))
@@ -64,6 +66,7 @@ def test_the_documented_example_tries_a_broker_by_its_command_line(tmp_path):
     assert verdict(tmp_path)["counts"]["partitions_drained"] == 18
 
 
+@pytest.mark.long
 def test_the_documented_example_is_compared_with_kafka(tmp_path):
     done = ordeal(tmp_path, "conform", "--target", str(EXAMPLE), "generated/Fetch/plain", "restart/*", "--json",
                   ORDEAL_BROKER=FOREIGN.format(program=paths.binary("ordeal-broker")))

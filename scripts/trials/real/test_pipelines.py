@@ -2,7 +2,7 @@
 
 import pipelines
 import pytest
-from harness import ordeal, row, told, verdict
+from harness import UNTIL_CHECKED, ordeal, row, told, verdict
 
 QUICK = ("--rate", "300")
 
@@ -11,10 +11,12 @@ def test_exactly_once_holds_under_kills_and_pauses(tmp_path):
     pipelines.exactly_once_holds(tmp_path, *QUICK, "--seed", "31")
 
 
+@pytest.mark.long
 def test_at_least_once_loses_nothing_and_repeats(tmp_path):
     pipelines.at_least_once_loses_nothing_and_repeats(tmp_path, *QUICK, "--seed", "32")
 
 
+@pytest.mark.long
 def test_at_most_once_repeats_nothing_and_loses(tmp_path):
     pipelines.at_most_once_repeats_nothing_and_loses(tmp_path, *QUICK, "--seed", "33")
 
@@ -28,7 +30,7 @@ def test_a_broken_order_is_named(tmp_path):
     pipelines.a_broken_order_is_named(tmp_path, *QUICK, "--seed", "35")
 
 
-@pytest.mark.slow
+@pytest.mark.long
 # Under all faults at once a short trial may hold so few commits that whose they were cannot be judged.
 @pytest.mark.parametrize(("workload", "plan"), [("group", "mixed"), ("txn", "kills"), pytest.param("register", "mixed", marks=pytest.mark.long)])
 def test_groups_and_transactions_at_will_pass(tmp_path, workload, plan):
@@ -37,11 +39,12 @@ def test_groups_and_transactions_at_will_pass(tmp_path, workload, plan):
     assert verdict(tmp_path)["counts"]["sends_ok"] > 300
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("workload", ["full", *(pytest.param(name, marks=pytest.mark.long) for name in ("eos", "group", "txn", "register"))])
 def test_the_native_client_drives_every_workload(tmp_path, workload):
     plan = tmp_path / "plan.yaml"
     plan.write_text("steps: [{when: 3s, do: proc.kill, on: leader(t/0), hold: 1s, required: true}]")
-    done = ordeal(tmp_path, "run", "--client", "native", "--workload", workload, "--plan", str(plan), "--seed", "37", "--time", "8s", *QUICK)
+    done = ordeal(tmp_path, "run", "--client", "native", "--workload", workload, "--plan", str(plan), "--seed", "37", *UNTIL_CHECKED, "committed-offset-regression", *QUICK)
     assert done.returncode == 0, told(done)
     assert row(verdict(tmp_path), "committed-offset-regression")["status"] == "held"
 
@@ -52,7 +55,8 @@ def test_members_of_the_consumer_protocol_are_judged_while_their_coordinator_die
     pipelines.consumer_protocol_holds(tmp_path, *QUICK, "--client", client, "--group-protocol", protocol, "--seed", "38")
 
 
-@pytest.mark.parametrize("client", ["java", *(pytest.param(name, marks=pytest.mark.long) for name in ("python", "native"))])
+@pytest.mark.long
+@pytest.mark.parametrize("client", ["native", *(pytest.param(name, marks=pytest.mark.long) for name in ("java", "python"))])
 def test_a_queue_is_judged_while_its_leader_dies(tmp_path, client):
     pipelines.a_queue_holds(tmp_path, *QUICK, "--client", client, "--seed", "39")
 
@@ -61,3 +65,8 @@ def test_a_queue_is_judged_while_its_leader_dies(tmp_path, client):
 @pytest.mark.parametrize("client", ["native", "java", "python"])
 def test_one_delivery_over_a_lowered_limit_is_allowed(tmp_path, client):
     pipelines.a_lowered_limit_is_exceeded_once(tmp_path, *QUICK, "--client", client, "--seed", "40")
+
+
+@pytest.mark.parametrize("client", ["native", *(pytest.param(name, marks=pytest.mark.long) for name in ("java", "python"))])
+def test_share_locks_are_exclusive_and_expire(tmp_path, client):
+    pipelines.locks_are_exclusive_and_expire(tmp_path, "--client", client, "--seed", "41")

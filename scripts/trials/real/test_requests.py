@@ -13,6 +13,7 @@ def late_requests(runs) -> list[dict]:
     return [e for e in events(runs) if e["event"] == "fault.message.settled" and e["fate"] == "after_close"]
 
 
+@pytest.mark.long
 def test_a_late_end_meets_the_next_transaction_of_version_1(tmp_path):
     """KAFKA-17754: no broker can tell, so it is allowed, and the story says which request it was."""
     done = ordeal(tmp_path, *LATE)
@@ -24,6 +25,7 @@ def test_a_late_end_meets_the_next_transaction_of_version_1(tmp_path):
     assert any("a late EndTxn from c" in line for line in lines) and any("KAFKA-17754" in line for line in lines), lines
 
 
+@pytest.mark.long
 def test_a_late_end_changes_nothing_with_version_2(tmp_path):
     done = ordeal(tmp_path, *LATE, "--client", "java")
     assert done.returncode == 0, told(done)

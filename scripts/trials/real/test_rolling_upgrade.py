@@ -44,7 +44,9 @@ def released():
     return tree / "build" / "dev" / "bin" / "ordeal-broker"
 
 
-@pytest.mark.long
+@pytest.mark.timeout(1800)
+@pytest.mark.cpus(2)
+@pytest.mark.ci
 def test_nothing_new_is_written_until_every_broker_is_new(released, tmp_path):
     cluster = Cluster(tmp_path, 4, {"ordeal.metadata.log.max.entries": 8}, voters=3)
     written, failures, stop = [], [], threading.Event()

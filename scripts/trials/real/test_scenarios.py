@@ -13,6 +13,7 @@ def written(directory, text):
     return "--scenario", str(directory / "mine.yaml")
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("client", ["native", pytest.param("librdkafka", marks=pytest.mark.long)])
 def test_one_script_runs_in_a_simulation_and_on_real_processes(tmp_path, client):
     for arguments in (["sim"], ["run", "--client", client]):
@@ -23,6 +24,7 @@ def test_one_script_runs_in_a_simulation_and_on_real_processes(tmp_path, client)
     assert row(verdict(tmp_path), "lost-commit")["status"] == "held"
 
 
+@pytest.mark.long
 def test_a_plan_waits_for_conditions(tmp_path):
     done = ordeal(tmp_path, "run", "--plan", str(ROOT / "scripts/trials/conditions.yaml"))
     assert done.returncode == 0, told(done)
@@ -37,6 +39,7 @@ def test_a_known_bug_is_reproduced_by_its_script(tmp_path):
     assert real["caught"] and "--scenario fetch.lso_inclusive" in real["again"], told(done)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("step", "more", "why"),
     [
@@ -85,7 +88,10 @@ def test_an_unsupported_scenario_is_reported_and_gets_no_verdict(tmp_path, text,
 
 @pytest.mark.parametrize(
     ("target", "message"),
-    [("kafka", "step s1: elr(): only Ordeal's own broker reports this"), ("compose", "conditions are not supported with --target compose")],
+    [
+        pytest.param("kafka", "step s1: elr(): only Ordeal's own broker reports this", marks=pytest.mark.ci),
+        ("compose", "conditions are not supported with --target compose"),
+    ],
 )
 def test_a_plan_whose_condition_cannot_be_observed_is_rejected(tmp_path, target, message):
     (tmp_path / "mine.yaml").write_text("steps: [{do: proc.kill, on: n1, until: {condition: size(elr(t/0)) > 0}}]")

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import apps
 import pytest
-from harness import ordeal, processes_of, row, start, told, until, until_driving, verdict
+from harness import UNTIL_CHECKED, ordeal, processes_of, row, start, told, until, until_driving, verdict
 from pki import Issuer
 from user_clusters import healed, write_plan
 
@@ -39,7 +39,20 @@ def test_no_secret_reaches_the_run_directory_or_a_command_line(tmp_path, target)
     private.mkdir()
     plan = tmp_path / "plan.yaml"
     plan.write_text(json.dumps({"steps": [{"when": "1s", "do": "proc.kill", "on": "leader", "hold": "1s", "required": True}]}))
-    arguments = ("--target", target, "--security", "sasl_ssl", "--plan", str(plan), "--time", "5s", "--workload", "log", "--keep")
+    arguments = (
+        "--target",
+        target,
+        "--security",
+        "sasl_ssl",
+        "--plan",
+        str(plan),
+        *UNTIL_CHECKED,
+        "--rate",
+        "50",
+        "--workload",
+        "log",
+        "--keep",
+    )
     child = start(runs, "run", *arguments, TMPDIR=str(private))
     run = until_driving(runs)
     secrets = secrets_in(next(private.glob("ordeal-credentials-*")))
@@ -107,21 +120,15 @@ def test_faults_on_single_messages_are_rejected_by_name(tmp_path):
     assert done.returncode == 64 and "net.message" in done.stderr and "TLS" in done.stderr, told(done)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
-    ("target", "client"),
-    [
-        ("ordeal", "librdkafka"),
-        *(
-            pytest.param(*row, marks=pytest.mark.long)
-            for row in [("kafka", "librdkafka"), ("ordeal", "java"), ("ordeal", "python"), ("ordeal", "native")]
-        ),
-    ],
+    ("target", "client"), [("kafka", "librdkafka"), *(("ordeal", client) for client in ("librdkafka", "java", "python", "native"))]
 )
 def test_the_security_faults_take_effect(tmp_path, target, client):
     # On a busy machine, the steps can take so long that random faults would supersede them.
     plan = tmp_path / "plan.yaml"
     plan.write_text((paths.ROOT / "faults/plan/plans/security.yaml").read_text().partition("\nrandom:")[0])
-    passes(tmp_path, "--target", target, "--client", client, "--plan", str(plan), "--time", "60s" if target == "ordeal" else "150s")
+    passes(tmp_path, "--target", target, "--client", client, "--plan", str(plan), "--rate", "1000", *UNTIL_CHECKED)
     assert healed(tmp_path).keys() >= {"rotate", "write", "quota", "token"}
 
 

@@ -1,10 +1,10 @@
-"""Trials of brokers on other hosts, which are network namespaces. The remote shell is nsenter, or ssh in the long tests."""
+"""Trials of brokers on other hosts, which are network namespaces. The remote shell is nsenter, or ssh outside the default tests."""
 
 import contextlib
 import os
 
 import pytest
-from harness import row, told, until, until_driving, verdict
+from harness import UNTIL_CHECKED, row, told, until, until_driving, verdict
 from user_clusters import LIGHT, LINK_FAULTS, PROCESS_FAULTS, Hosts, healed, kill_during_fault, one_after_another, write_plan
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="the hosts' network namespaces need root")
@@ -22,12 +22,13 @@ def ssh(hosts):
     return hosts.start_sshd()
 
 
-@pytest.mark.parametrize("every", [False, pytest.param(True, marks=pytest.mark.long)])
-def test_faults_reach_the_brokers(hosts, tmp_path, every):
+@needs_sshd
+@pytest.mark.parametrize("every", [pytest.param(False, marks=pytest.mark.ci), pytest.param(True, marks=pytest.mark.long)])
+def test_faults_reach_the_brokers(hosts, ssh, tmp_path, every):
     links = LINK_FAULTS if every else {verb: LINK_FAULTS[verb] for verb in ("net.partition", "net.delay")}
     faults = links | PROCESS_FAULTS
     plan = write_plan(tmp_path, one_after_another(faults, on="host(10.79.0.10)"))
-    done = hosts.ordeal(tmp_path, "run", *hosts.inventory(), *plan, "--time", "30s" if every else "15s", *LIGHT)
+    done = hosts.ordeal(tmp_path, "run", *hosts.inventory(shell=ssh), *plan, *UNTIL_CHECKED, *LIGHT)
     assert done.returncode == 0 and "n0     10.79.0.10 (broker at 10.79.0.10:9092)" in done.stdout, told(done)
     evidence = healed(tmp_path)
     assert all("the cluster's hosts" in evidence[verb] for verb in links), evidence
@@ -35,6 +36,7 @@ def test_faults_reach_the_brokers(hosts, tmp_path, every):
     assert row(verdict(tmp_path), "lost-write")["status"] == "held" and hosts.is_healthy()
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("arguments", "fields", "code", "message"),
     [

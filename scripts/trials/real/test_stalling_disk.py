@@ -48,6 +48,7 @@ def write(producer: Producer, topic: str, count: int) -> list:
     return errors
 
 
+@pytest.mark.long
 @pytest.mark.skipif(not may_mount, reason="needs root, /dev/fuse and libfuse3")
 def test_a_disk_that_stalls_under_one_partition(stalling):
     cluster, control = stalling

@@ -10,15 +10,18 @@ import threading
 import time
 
 import pytest
-from harness import ROOT, command, environment, events, kill, ordeal, processes_of, row, start, told, until, until_driving, verdict
+from harness import ROOT, UNTIL_CHECKED, command, environment, events, kill, ordeal, processes_of, row, start, told, until, until_driving, verdict
 
 from ordeal import paths
 
+LIGHT = ("--workload", "log", "--rate", "100")
 NOBODY = pwd.getpwnam("nobody")
 
 
 def test_a_trial_with_kills_and_partitions_passes(tmp_path):
-    done = ordeal(tmp_path, "run", "--seed", "1", "--time", "25s", "--keep")
+    plan = tmp_path / "mixed.yaml"
+    plan.write_text((paths.PLANS / plan.name).read_text().replace("min_faults: 2", "min_faults: 4"))
+    done = ordeal(tmp_path, "run", "--plan", str(plan), "--seed", "1", "--rate", "500", *UNTIL_CHECKED, "--keep")
     assert done.returncode == 0, told(done)
     found = verdict(tmp_path)
     assert found["counts"]["sends_ok"] > 1000 and found["counts"]["partitions_drained"] == found["counts"]["partitions"]
@@ -35,7 +38,7 @@ def test_a_trial_with_kills_and_partitions_passes(tmp_path):
 @pytest.fixture(scope="module")
 def acks1(tmp_path_factory):
     runs = tmp_path_factory.mktemp("acks1")
-    return runs, ordeal(runs, "run", "--plan", "acks1-loss", "--seed", "5", "--time", "30s")
+    return runs, ordeal(runs, "run", "--plan", "acks1-loss", "--seed", "5", *LIGHT, *UNTIL_CHECKED)
 
 
 def test_acks_1_loses_what_it_may_lose_and_names_it(acks1):
@@ -54,9 +57,9 @@ def test_the_same_history_breaks_a_durable_promise(acks1):
     assert "FAIL" in done.stdout
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_the_same_plan_with_a_durable_promise_exits_1(tmp_path):
-    done = ordeal(tmp_path, "run", "--plan", "acks1-loss", "--seed", "6", "--time", "30s", "--promise", "durable")
+    done = ordeal(tmp_path, "run", "--plan", "acks1-loss", "--seed", "6", *LIGHT, *UNTIL_CHECKED, "--promise", "durable")
     assert done.returncode == 1, told(done)
 
 
@@ -70,7 +73,7 @@ def test_a_fault_that_misses_its_target_is_no_pass(tmp_path):
     """Nobody was killed, so `killed` names nobody and the required step cannot act."""
     plan = tmp_path / "plan.yaml"
     plan.write_text("name: misses\nmin_faults: 1\nsteps:\n  - {id: s, when: 2s, do: proc.pause, on: killed, hold: 1s, required: true}\n")
-    done = ordeal(tmp_path, "run", "--plan", str(plan), "--seed", "1", "--time", "6s")
+    done = ordeal(tmp_path, "run", "--plan", str(plan), "--seed", "1", "--time", "6s", *LIGHT)
     assert done.returncode == 2, told(done)
     assert "UNKNOWN" in done.stdout
 
@@ -110,6 +113,7 @@ def test_a_harness_killed_at_once_leaves_nothing_behind(tmp_path):
     until(lambda: not processes_of(run), 20, "no process left")
 
 
+@pytest.mark.long
 @pytest.mark.skipif(os.geteuid() != 0, reason="mounts a small file system")
 def test_a_full_disk_is_a_harness_failure(tmp_path):
     """The run's folder is a file system of its own that something else fills up while the trial drives."""
@@ -156,7 +160,7 @@ def test_without_root_the_same_trial_runs_in_a_user_namespace(tmp_path):
     env = environment(home / "runs", ORDEAL_BIN=str(home / "bin"), HOME=str(home), PYTHONDONTWRITEBYTECODE="1",
                       PYTHONPATH=f"{home / 'scripts'}:{home}:{_site_packages()}")
     words = ["setpriv", f"--reuid={NOBODY.pw_uid}", f"--regid={NOBODY.pw_gid}", "--clear-groups", "/usr/bin/python3", *command()[1:], "run",
-             "--seed", "2", "--time", "25s", "--plan", "partitions"]
+             "--seed", "2", *UNTIL_CHECKED, *LIGHT, "--plan", "partitions"]
     done = subprocess.run(words, capture_output=True, text=True, env=env, cwd=home, timeout=200)
     assert done.returncode == 0, told(done)
     assert any(e["event"] == "fault.begin" and e.get("verified") for e in events(home / "runs"))
@@ -170,6 +174,6 @@ def _site_packages() -> str:
 
 
 def test_json_output_is_one_document(tmp_path):
-    done = ordeal(tmp_path, "run", "--seed", "3", "--time", "5s", "--plan", "none", "--json")
+    done = ordeal(tmp_path, "run", "--seed", "3", *UNTIL_CHECKED, *LIGHT, "--plan", "none", "--json")
     assert done.returncode == 0, told(done)
     assert json.loads(done.stdout)["verdict"]["verdict"] == "pass"

@@ -13,6 +13,7 @@ def test_planted_violations_fail_a_stored_trial_with_librdkafka(tmp_path):
     assert planted.CHECKED["full"] <= planted.detected_in(tmp_path / "run", "--plants", "1")
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("options", "expected"),
     [

@@ -11,6 +11,7 @@ RELEASED = Path(__file__).parents[1] / "released-7ce1db7"
 NAMED = {"repl.truncate_to_hw": "lost-write", "grp.accept_old_generation_commit": "fenced-commit", "disk.skip_crc": "corrupt-value"}
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("bug", NAMED)
 def test_a_scenario_shows_its_violation_with_the_bug_and_none_without(tmp_path, bug):
     arguments = ("sim", "--scenario", str(RELEASED / f"{bug}.yaml"))
@@ -19,6 +20,7 @@ def test_a_scenario_shows_its_violation_with_the_bug_and_none_without(tmp_path, 
     assert on.returncode == 1 and json.loads(on.stdout.splitlines()[0])["named"] == NAMED[bug], told(on)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(("plan", "kind"), [("zombie-leader", "net."), ("disks", "disk.")])
 def test_a_plan_is_simulated(tmp_path, plan, kind):
     done = ordeal(tmp_path, "sim", "--seeds", "1", "--first", "1", "--plan", str(RELEASED / f"{plan}.yaml"), "--json")

@@ -32,6 +32,7 @@ def trace_of(tmp_path, scenario):
     return [line for line in done.stdout.splitlines() if line.startswith(" ") and " --- " not in line]
 
 
+@pytest.mark.long
 def test_a_future_shares_its_past_up_to_a_changed_line_and_then_diverges(tmp_path):
     past = jobs.simulate(jobs.Source(("--plain", "--time", "12s"), 1), True, 60)
     source = Path(changed.paths.ROOT, "broker/meta/controller_elections.cpp")
@@ -45,6 +46,7 @@ def test_a_future_shares_its_past_up_to_a_changed_line_and_then_diverges(tmp_pat
     assert float(differing.split()[0]) > 2  # the first fault comes after 2 s
 
 
+@pytest.mark.long
 def test_a_search_runs_futures_and_continues_from_its_corpus(tmp_path):
     corpus = tmp_path / "corpus"
     first = ordeal(tmp_path, "sim", "--first", "1", "--seeds", "26", "--corpus", str(corpus), "--json", *SHORT)
@@ -106,6 +108,7 @@ def until(condition):
         time.sleep(0.05)
 
 
+@pytest.mark.long
 def test_neither_a_killed_worker_nor_an_interrupted_driver_loses_a_result(tmp_path, cluster):
     address, processes = cluster
     command, ledger = ("soak", "--sim", "--seeds", "30", "--cluster", address, *SHORT), tmp_path / "soak-default" / "sim-ledger.jsonl"
@@ -142,6 +145,7 @@ def test_trials_and_comparisons_run_on_the_workers(tmp_path, cluster):
     assert commit["trials"]["passed"] == 4 and commit["recovery_s"]["proc.kill"]["faults"] > 0
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("bug", "invariant"),
     [

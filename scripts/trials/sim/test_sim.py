@@ -35,7 +35,7 @@ def test_the_first_seeds_of_the_fixed_set_hold(tmp_path):
     hold(tmp_path, SEEDS[0], SEEDS[FEW - 1])
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_the_rest_of_the_fixed_set_holds(tmp_path):
     hold(tmp_path, SEEDS[FEW], SEEDS[-1])
 
@@ -67,7 +67,7 @@ def test_a_caught_bug_is_stored_replayed_exactly_and_drawn_with_its_messages(tmp
     assert "partition.leader" in done.stdout and "equal to the stored one" in done.stdout, told(done)
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_a_failing_world_shrinks_to_one_that_still_fails(tmp_path):
     found = worlds(tmp_path, "1-60", "--small", "--mutate", "disk.skip_crc", "--mutate", BUG, "--until-fail")
     failed = next(w for w in found if w["outcome"] == "fail")
@@ -82,6 +82,7 @@ def test_a_failing_world_shrinks_to_one_that_still_fails(tmp_path):
     assert done.returncode == 1 and told_sizes["property"] in names, told(done)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("bug", ["A1", "E11", "F5"])
 def test_a_known_bug_of_each_layer_is_caught(tmp_path, bug):
     done = ordeal(tmp_path, "corpus", "--bug", bug, "--json")
@@ -92,7 +93,7 @@ def test_a_known_bug_of_each_layer_is_caught(tmp_path, bug):
         assert (folder / name).is_file(), name
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_every_known_bug_of_a_group_is_caught(tmp_path):
     """Of one group: simulator/scripts/corpus/corpus_test.cpp plays the scripts of all."""
     done = ordeal(tmp_path, "corpus", "--group", "D", "--json")

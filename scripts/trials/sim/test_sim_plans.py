@@ -34,6 +34,7 @@ def test_the_settings_of_a_plan_are_applied_and_the_command_line_overrides_them(
     assert (world["seed"], world["cluster"]["nodes"], world["cluster"]["set"]["num.partitions"]) == (2, 4, "8")
 
 
+@pytest.mark.long
 def test_a_simulation_adds_partitions_and_removes_a_broker(tmp_path):
     (tmp_path / "p.yaml").write_text(administration.PLAN)
     done = ordeal(

@@ -59,6 +59,7 @@ def left(tools, tmp_path_factory):
     return cluster
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("node", NODES)
 def test_kafkas_tool_reads_what_compaction_left(tools, left, node):
     files = sorted(folder(left, node).glob("*.log"))

@@ -76,6 +76,7 @@ def dump(tools, files, *words: str) -> str:
     return done.stdout
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("node", (1, 2))
 def test_every_batch_and_record_is_read_as_we_wrote_it(tools, left, node):
     for_codec = {codec: logs(left, node, codec) for codec in CODECS}
@@ -98,6 +99,7 @@ def test_every_batch_and_record_is_read_as_we_wrote_it(tools, left, node):
         assert all(offset == key == value for offset, key, value in records)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("node", (1, 2))
 def test_the_indexes_agree_with_the_segments(tools, left, node):
     indexes, times = [], []
@@ -125,6 +127,7 @@ def logs_are_short(path: str) -> bool:
     return Path(path).with_suffix(".log").stat().st_size < 2 * SETTINGS["log.index.interval.bytes"]
 
 
+@pytest.mark.long
 def test_damage_does_not_pass_for_soundness(tools, left, tmp_path):
     """What the other tests rely on: the tool tells, and dump() hears it."""
     whole = logs(left, 2, "lz4")[0]
@@ -142,6 +145,7 @@ def test_damage_does_not_pass_for_soundness(tools, left, tmp_path):
         dump(tools, [tmp_path / "index" / whole.with_suffix(".index").name], "--verify-index-only")
 
 
+@pytest.mark.long
 def test_producer_snapshots_hold_the_producers_of_the_segments(tools, left):
     snapshots = sorted(path for codec in CODECS for path in (left / "n2" / f"dump-{codec}-0").glob("*.snapshot"))
     assert len(snapshots) >= len(CODECS)

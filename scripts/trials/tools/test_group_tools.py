@@ -46,6 +46,7 @@ def rows(said: str) -> dict:
     return {int(p): (int(at), int(end), int(lag)) for p, at, end, lag in re.findall(r"^\S+\s+read\s+(\d+)\s+(\d+)\s+(\d+)\s+(\d+)", said, re.MULTILINE)}
 
 
+@pytest.mark.long
 def test_groups_are_listed_and_described(tools, grouped):
     at = ("--bootstrap-server", grouped.bootstrap)
     assert "g" in tools.says(GROUP, *at, "--list").split()
@@ -55,6 +56,7 @@ def test_groups_are_listed_and_described(tools, grouped):
     assert re.search(r"^g\s.*Empty\s+0", tools.says(GROUP, *at, "--describe", "--group", "g", "--state"), re.MULTILINE)
 
 
+@pytest.mark.long
 def test_offsets_are_reset_and_deleted_and_the_group_with_them(tools, grouped):
     at = ("--bootstrap-server", grouped.bootstrap)
     read(grouped, "changed", 100)
@@ -67,6 +69,7 @@ def test_offsets_are_reset_and_deleted_and_the_group_with_them(tools, grouped):
     assert "changed" not in tools.says(GROUP, *at, "--list").split()
 
 
+@pytest.mark.long
 def test_the_log_of_offsets_is_read_by_kafka(tools, grouped):
     """Keys and values in Kafka's own schemas: its decoder says what was committed, and which members there were."""
     log = next((grouped.folder / "n1").glob("__consumer_offsets-0/*.log"))

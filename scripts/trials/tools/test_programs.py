@@ -27,6 +27,7 @@ def topics(at: str, *names: str) -> None:
         made.result(60)
 
 
+@pytest.mark.long
 def test_the_copier_moves_each_record_once_and_the_verifiable_consumer_gets_them(tools, at, tmp_path):
     from confluent_kafka import Producer
 

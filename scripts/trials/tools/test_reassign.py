@@ -9,7 +9,7 @@ from harness import until
 COMMAND = "reassign.ReassignPartitionsCommand"
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_a_throttled_reassignment_is_cancelled_and_an_unthrottled_one_verified(tools, cluster, tmp_path):
     def tool(*arguments):
         return tools.says(COMMAND, "--bootstrap-server", cluster.bootstrap, *arguments)

@@ -18,6 +18,7 @@ def connecting(broker, file, settings):
     return "--bootstrap-server", broker.bootstrap, "--command-config", file
 
 
+@pytest.mark.long
 def test_a_user_gets_a_password_rights_and_a_quota_that_survive_a_restart(tools, tmp_path):
     broker = Broker(tls=True, users={"admin": "sesame"}, acls=True, topics={"orders": 1, "payroll": 1}, data=tmp_path / "data")
     user = ("--entity-type", "users", "--entity-name", "bob")
@@ -41,6 +42,7 @@ def test_a_user_gets_a_password_rights_and_a_quota_that_survive_a_restart(tools,
         assert tools.says("TopicCommand", *as_bob, "--list").split() == []
 
 
+@pytest.mark.long
 def test_java_logs_in_with_a_token_and_renews_its_session(tools, tmp_path, monkeypatch):
     issuer, token = Issuer(tmp_path / "key"), tmp_path / "token"
     token.write_text(issuer.token())

@@ -19,16 +19,6 @@ def versions(tools, at):
     return tools.says("BrokerApiVersionsCommand", *at)
 
 
-@pytest.fixture
-def needs(versions):
-    def check(*apis: str) -> None:
-        for api in apis:
-            if re.search(rf"\b{api}\(\d+\): UNSUPPORTED", versions):
-                pytest.skip(f"the broker has no {api} yet")
-
-    return check
-
-
 def create(at, topic: str, partitions: int = 1) -> None:
     """For tests of something else than creation: a Java process less."""
     from confluent_kafka.admin import AdminClient, NewTopic
@@ -54,10 +44,12 @@ def test_every_broker_says_which_versions_it_speaks(versions):
         assert versions.count(api) == 4, f"{api}\n{versions}"
 
 
+@pytest.mark.long
 def test_the_cluster_has_its_id(tools, at):
     assert "Cluster ID: clients-test" in tools.says("ClusterTool", "cluster-id", *at)
 
 
+@pytest.mark.long
 def test_the_quorum_is_described(tools, cluster, at):
     said = dict(line.split(":", 1) for line in tools.says("MetadataQuorumCommand", *at, "describe", "--status").splitlines() if ":" in line)
     said = {key: value.strip() for key, value in said.items()}
@@ -73,6 +65,7 @@ def test_the_quorum_is_described(tools, cluster, at):
     assert next(row for row in rows[1:] if row[-1] == "Leader")[0] == said["LeaderId"]
 
 
+@pytest.mark.long
 def test_an_observer_is_made_a_voter_and_removed_again(tools, cluster, at, tmp_path):
     config = tmp_path / "n4.properties"
     config.write_text((cluster.folder / "n4.properties").read_text() + "process.roles=broker,controller\ncontroller.listener.names=CONTROLLER\n")
@@ -85,6 +78,7 @@ def test_an_observer_is_made_a_voter_and_removed_again(tools, cluster, at, tmp_p
 
 # ---- topics
 
+@pytest.mark.long
 def test_a_topic_from_its_creation_to_its_end(tools, at):
     assert "Created topic life." in tools.says("TopicCommand", *at, "--create", "--topic", "life", "--partitions", 4, "--replication-factor", 3,
                                                "--config", "retention.ms=3600000")
@@ -100,6 +94,7 @@ def test_a_topic_from_its_creation_to_its_end(tools, at):
     assert "does not exist as expected" in tools.refuses("TopicCommand", *at, "--describe", "--topic", "life")
 
 
+@pytest.mark.long
 def test_what_cannot_be_created_is_refused_with_kafkas_error(tools, at):
     assert "InvalidReplicationFactorException" in tools.refuses("TopicCommand", *at, "--create", "--topic", "wide", "--replication-factor", 5)
     assert "PolicyViolationException" in tools.refuses("TopicCommand", *at, "--create", "--topic", "many", "--partitions", 1_000_000)
@@ -108,8 +103,8 @@ def test_what_cannot_be_created_is_refused_with_kafkas_error(tools, at):
     assert "does not exist as expected" in tools.refuses("TopicCommand", *at, "--delete", "--topic", "never")
 
 
-def test_a_topic_grows(tools, at, needs):
-    needs("CreatePartitions")
+@pytest.mark.long
+def test_a_topic_grows(tools, at):
     create(at, "grow")
     tools.says("TopicCommand", *at, "--alter", "--topic", "grow", "--partitions", 3)
     assert [row["Partition"] for row in layout(tools, at, "--topic", "grow")] == ["0", "1", "2"]
@@ -122,6 +117,7 @@ def configs(tools, at, *words: object) -> str:
     return tools.says("ConfigCommand", *at, "--describe", *words)
 
 
+@pytest.mark.long
 def test_settings_of_a_topic_are_altered_and_described(tools, at):
     create(at, "set")
     topic = ("--entity-type", "topics", "--entity-name", "set")
@@ -144,6 +140,7 @@ def test_settings_of_a_topic_are_altered_and_described(tools, at):
                                     "retention.ms=1").stderr
 
 
+@pytest.mark.long
 def test_settings_of_a_broker_are_described_and_change_where_they_may(tools, at):
     broker = ("--entity-type", "brokers", "--entity-name", 1)
     said = configs(tools, at, *broker, "--all")
@@ -158,12 +155,14 @@ def test_settings_of_a_broker_are_described_and_change_where_they_may(tools, at)
         tools.says("ConfigCommand", *at, "--alter", *words, "--delete-config", "log.cleaner.threads")
 
 
+@pytest.mark.long
 def test_a_group_has_settings(tools, at):
     group = ("--entity-type", "groups", "--entity-name", "configured")
     tools.says("ConfigCommand", *at, "--alter", *group, "--add-config", "consumer.session.timeout.ms=50000")
     until(lambda: "consumer.session.timeout.ms=50000" in configs(tools, at, *group), 120, "the change seen")
 
 
+@pytest.mark.long
 def test_features_and_brokers_that_are_not_there(tools, at):
     assert "transaction.version" in tools.says("FeatureCommand", *at, "describe")
     assert "levels 0 to 2 are supported" in tools.refuses("FeatureCommand", *at, "upgrade", "--feature", "transaction.version=9")
@@ -185,6 +184,7 @@ def test_console_tools_write_and_read(tools, at):
     assert read.splitlines() == [f"Partition:{partition}\tOffset:{i}\tk\t{i}" for i in range(40, 100)]
 
 
+@pytest.mark.long
 def test_offsets_are_found_by_place_and_by_time(tools, at):
     create(at, "times")
     from confluent_kafka import Producer  # the tools' producers stamp with the time of sending
@@ -200,6 +200,7 @@ def test_offsets_are_found_by_place_and_by_time(tools, at):
     assert "Could not match any topic-partitions" in tools.refuses("GetOffsetShell", *at, "--topic", "never")
 
 
+@pytest.mark.long
 def test_the_verifiable_producer_has_every_record_acknowledged(tools, at):
     create(at, "verifiable", 3)
     rows = [json.loads(line) for line in tools.says("VerifiableProducer", *at, "--topic", "verifiable", "--max-messages", 500, "--acks", -1).splitlines()]
@@ -208,6 +209,7 @@ def test_the_verifiable_producer_has_every_record_acknowledged(tools, at):
     assert end["sent"] == end["acked"] == 500
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("codec", ("none", "lz4"))
 def test_the_performance_tool_writes(tools, at, codec):
     create(at, f"perf-{codec}", 3)
@@ -218,8 +220,8 @@ def test_the_performance_tool_writes(tools, at, codec):
     assert sum(map(int, offsets)) == 20000
 
 
-def test_records_are_deleted(tools, at, needs, tmp_path):
-    needs("DeleteRecords")
+@pytest.mark.long
+def test_records_are_deleted(tools, at, tmp_path):
     create(at, "shorter")
     tools.says("ConsoleProducer", *at, "--topic", "shorter", "--command-property", "acks=all", text="a\nb\nc\n")
     offsets = tmp_path / "offsets.json"
@@ -228,11 +230,10 @@ def test_records_are_deleted(tools, at, needs, tmp_path):
     assert tools.says("GetOffsetShell", *at, "--topic", "shorter", "--time", "earliest").strip() == "shorter:0:2"
 
 
-GROUPS = ("OffsetCommit", "OffsetFetch", "JoinGroup", "SyncGroup", "Heartbeat", "LeaveGroup")
 
 
-def test_a_group_of_one_reads_a_topic(tools, at, needs):
-    needs(*GROUPS)
+@pytest.mark.long
+def test_a_group_of_one_reads_a_topic(tools, at):
     create(at, "grouped", 3)
     tools.says("ConsoleProducer", *at, "--topic", "grouped", text="".join(f"{i}\n" for i in range(300)))
     words = ("--topic", "grouped", "--from-beginning", "--max-messages", 300, "--timeout-ms", 60000, "--group", "g")
@@ -243,8 +244,8 @@ def test_a_group_of_one_reads_a_topic(tools, at, needs):
     assert sum(committed) == 300, said
 
 
-def test_the_performance_tool_reads(tools, at, needs):
-    needs(*GROUPS)
+@pytest.mark.long
+def test_the_performance_tool_reads(tools, at):
     create(at, "perf-read", 3)
     tools.says("ProducerPerformance", "--topic", "perf-read", "--num-records", 20000, "--record-size", 500, "--throughput", -1, *at)
     said = tools.says("ConsumerPerformance", *at, "--topic", "perf-read", "--num-records", 20000, "--timeout", 60000)
@@ -253,6 +254,7 @@ def test_the_performance_tool_reads(tools, at, needs):
 
 # ---- replicas
 
+@pytest.mark.long
 def test_log_directories_are_described(tools, cluster, at):
     create(at, "dirs")
     tools.says("ConsoleProducer", *at, "--topic", "dirs", "--command-property", "acks=all", text="a\nb\n")
@@ -274,6 +276,7 @@ def test_log_directories_are_described(tools, cluster, at):
         assert partition == {"partition": "dirs-0", "size": size, "offsetLag": 0, "isFuture": False} and size > 61
 
 
+@pytest.mark.long
 def test_elections_move_leaders_back_and_say_when_there_is_nothing_to_do(tools, cluster, at):
     assert "Created topic elect." in tools.says("TopicCommand", *at, "--create", "--topic", "elect", "--replica-assignment", "1:2:3")
     words = ("--topic", "elect", "--partition", 0)
@@ -293,6 +296,7 @@ def test_elections_move_leaders_back_and_say_when_there_is_nothing_to_do(tools, 
     until(lambda: layout(tools, at, "--topic", "elect")[0]["Leader"] == "1", 120, "the preferred leader seen by every broker")
 
 
+@pytest.mark.long
 def test_an_unclean_election_takes_who_serves(tools, cluster, at):
     tools.says("TopicCommand", *at, "--create", "--topic", "unclean", "--replica-assignment", "3:4", "--config", "min.insync.replicas=1")
     words = ("--topic", "unclean", "--partition", 0)

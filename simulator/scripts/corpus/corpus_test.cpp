@@ -48,24 +48,24 @@ void caught_with(char letter) {
   }
 }
 
-TEST_CASE("A off: the schedules of replication bugs pass without the bug") { pass_without('A'); }
-TEST_CASE("A on: replication bugs are caught") { caught_with('A'); }
+TEST_CASE("A off: the schedules of replication bugs pass without the bug" * doctest::test_suite("ci")) { pass_without('A'); }
+TEST_CASE("A on: replication bugs are caught" * doctest::test_suite("ci")) { caught_with('A'); }
 TEST_CASE("B off: the schedules of producer bugs pass without the bug") { pass_without('B'); }
 TEST_CASE("B on: producer bugs are caught") { caught_with('B'); }
 TEST_CASE("C off: the schedules of transaction bugs pass without the bug") { pass_without('C'); }
 TEST_CASE("C on: transaction bugs are caught") { caught_with('C'); }
 TEST_CASE("D off: the schedules of consumer group bugs pass without the bug") { pass_without('D'); }
 TEST_CASE("D on: consumer group bugs are caught") { caught_with('D'); }
-TEST_CASE("E off: the schedules of storage bugs pass without the bug") { pass_without('E'); }
-TEST_CASE("E on: storage bugs are caught") { caught_with('E'); }
-TEST_CASE("F off: the schedules of metadata bugs pass without the bug") { pass_without('F'); }
-TEST_CASE("F on: metadata bugs are caught") { caught_with('F'); }
+TEST_CASE("E off: the schedules of storage bugs pass without the bug" * doctest::test_suite("ci")) { pass_without('E'); }
+TEST_CASE("E on: storage bugs are caught" * doctest::test_suite("ci")) { caught_with('E'); }
+TEST_CASE("F off: the schedules of metadata bugs pass without the bug" * doctest::test_suite("ci")) { pass_without('F'); }
+TEST_CASE("F on: metadata bugs are caught" * doctest::test_suite("ci")) { caught_with('F'); }
 TEST_CASE("G off: the schedules of client bugs pass without the bug") { pass_without('G'); }
 TEST_CASE("G on: client bugs are caught") { caught_with('G'); }
-TEST_CASE("H off: the schedules of bugs of consumer groups pass without the bug") { pass_without('H'); }
-TEST_CASE("H on: bugs of consumer groups are caught") { caught_with('H'); }
-TEST_CASE("I off: the schedules of bugs of share groups pass without the bug") { pass_without('I'); }
-TEST_CASE("I on: bugs of share groups are caught") { caught_with('I'); }
+TEST_CASE("H off: the schedules of bugs of consumer groups pass without the bug" * doctest::test_suite("ci")) { pass_without('H'); }
+TEST_CASE("H on: bugs of consumer groups are caught" * doctest::test_suite("ci")) { caught_with('H'); }
+TEST_CASE("I off: the schedules of bugs of share groups pass without the bug" * doctest::test_suite("ci")) { pass_without('I'); }
+TEST_CASE("I on: bugs of share groups are caught" * doctest::test_suite("ci")) { caught_with('I'); }
 TEST_CASE("J off: the scenarios of authorization bugs pass without the bug") { pass_without('J'); }
 TEST_CASE("J on: authorization bugs are caught") { caught_with('J'); }
 TEST_CASE("other: scenarios of no switch pass") { pass_without('\0'); }

@@ -288,11 +288,10 @@ TEST_CASE("a client that does not go back after what it gave up skips inputs, an
   CHECK(output.twice() == 0);
 }
 
-// For hands: --no-skip -tc="*many seeds*".
-TEST_CASE("an exactly-once pipeline, many seeds of version 1" * doctest::skip()) {
+TEST_CASE("an exactly-once pipeline, many seeds of version 1" * doctest::test_suite("long")) {
   for (std::uint64_t seed = 100; seed < 130; ++seed) expect_exactly_once(seed, 60s, 1);
 }
-TEST_CASE("an exactly-once pipeline, many seeds of version 2" * doctest::skip()) {
+TEST_CASE("an exactly-once pipeline, many seeds of version 2" * doctest::test_suite("long")) {
   for (std::uint64_t seed = 100; seed < 130; ++seed) expect_exactly_once(seed, 60s, 2);
 }
 

@@ -5,17 +5,19 @@ code, and data that only Python reads, is tested in a separate directory.
 """
 
 import re
+import subprocess
 from collections import defaultdict
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from dataclasses import dataclass, field
 from pathlib import Path, PurePosixPath
 
 from ordeal import paths
-from ordeal.dev import suites
+from ordeal.dev.testing import subjects
+from ordeal.dev.testing.suites import suite_of
 from ordeal.errors import OrdealError, usage
 from ordeal.toolchain import build
 
-NEMESIS = "faults/real/nemesis_test.py"  # a standalone program that does not use pytest
+NEMESIS = "faults/real/nemesis_tests"
 # The tests of these directories are located elsewhere.
 ELSEWHERE = {
     "scripts/ordeal": ("scripts/tests",),
@@ -50,36 +52,41 @@ class Chosen:
     def targets(self) -> tuple[str, ...]:
         """Returns the targets to build. Trials run the real programs."""
         real = any(map(_runs_programs, self.files))
-        injector = ("ordeal-nemesis",) if NEMESIS in self.files or (not real and any(map(_reads_plans, self.files))) else ()
+        injector = ("ordeal-nemesis",) if not real and any(file.startswith(NEMESIS) or _reads_plans(file) for file in self.files) else ()
         return (*sorted(self.cases), *injector, *((*build.TRIAL_TARGETS, *build.OTHER_PROGRAMS, "ordeal-check-audit") if real else ()))
 
-    def suites(self) -> list[suites.Suite]:
-        found, python = [], sorted(self.files - {NEMESIS})
-        if self.cases:
-            found.append(suites.Suite("unit", "C++ tests of these files", True, suites.unit_of(self.cases)))
-        if python:
-            abreast = len(python) > 1 and all(file.startswith("scripts/tests/test_") for file in python)
-            found.append(suites.Suite("python", "Python tests of these files", True, suites.pytest_of(python, "python", abreast)))
-        if NEMESIS in self.files:
-            found.append(next(s for s in suites.SUITES if s.name == "nemesis"))
-        return found
 
+def choose(names: Iterable[str], table: str, suites: Collection[str] = (), by_subject: bool = False) -> Chosen:
+    """Selects these suites and the tests for `names`, which are files and directories relative to the root.
 
-def choose(names: Iterable[str], table: str) -> Chosen:
-    """Selects the tests for `names`, which are files and directories relative to the root. `table` is the text of tests.txt."""
+    `table` is the text of tests.txt. `by_subject` adds the test files whose subject includes one of the names.
+    """
     programs = {source: program for program, _, source in (line.partition(" ") for line in table.splitlines())}
     tests = sorted({*programs, *_python_tests()})
-    chosen = Chosen()
+    prefixes = {test: subjects.prefixes_of(test) for test in tests} if by_subject else {}
+    chosen, selected = Chosen(), [test for test in tests if suite_of(test).name in suites]
     for name in names:
         found = _tests_for(name, tests)
+        if name not in tests:
+            found = [*found, *(test for test, subject in prefixes.items() if f"{name}/".startswith(subject))]
         if not found:
             chosen.alone.append(name)
-        for test in found:
-            if test in programs:
-                chosen.cases[programs[test]].add(test)
-            else:
-                chosen.files.add(test)
+        selected += found
+    for test in selected:
+        if test in programs:
+            chosen.cases[programs[test]].add(test)
+        else:
+            chosen.files.add(test)
     return chosen
+
+
+def changed() -> list[str]:
+    """Returns the files that differ from the last commit, including new ones."""
+    command = ["git", "status", "--porcelain", "-z", "--no-renames", "--untracked-files=all"]
+    done = subprocess.run(command, cwd=paths.ROOT, capture_output=True, text=True)
+    if done.returncode != 0:
+        raise OrdealError("git could not list the changed files", "name the files instead", detail=done.stderr)
+    return [line[3:] for line in done.stdout.split("\0") if line]
 
 
 def named(arguments: Iterable[str]) -> list[str]:
@@ -96,9 +103,9 @@ def named(arguments: Iterable[str]) -> list[str]:
 
 
 def _python_tests() -> list[str]:
-    directories = ("broker", "checker", "faults", "simulator", "workloads", "scripts/tests", "scripts/trials")
-    found = (p for directory in directories for p in (paths.ROOT / directory).rglob("*.py"))
-    return [str(p.relative_to(paths.ROOT)) for p in found if p.name.startswith("test_") or p.name.endswith("_test.py")]
+    found = [file for directory in ("scripts/tests", "scripts/trials") for file in (paths.ROOT / directory).rglob("test_*.py")]
+    found += [file for file in (paths.ROOT / NEMESIS).glob("*.py") if "def test_" in file.read_text()]
+    return [str(file.relative_to(paths.ROOT)) for file in found]
 
 
 def _runs_programs(file: str) -> bool:
@@ -130,7 +137,8 @@ def _tests_for(name: str, tests: list[str]) -> list[str]:
             own = f"scripts/tests/test_{place.stem}.py"
             return [own] if own in tests and place.suffix == ".py" else sorted({t for other in others for t in _tests_for(other, tests)})
     for above in place.parents:
-        beside = [t for t in tests if PurePosixPath(t).parent == above]
+        directories = (str(above), str(above / PurePosixPath(NEMESIS).name))
+        beside = [t for t in tests if t.rpartition("/")[0] in directories]
         if beside:
             return beside
     return []

@@ -23,6 +23,8 @@ def unexpected(result):
     return "\n".join(f"{d['conversation']} {d['step']}.{d['field']}: recorded {d['kafka']}, now {d['other']}" for d in found)[:8000]
 
 
+@pytest.mark.cpus(1)
+@pytest.mark.ci
 def test_responses_match_kafkas_except_for_the_known_differences(tmp_path):
     done = ordeal(tmp_path, "conform", "--json", "--junit", str(tmp_path / "junit.xml"))
     result = json.loads(done.stdout)
@@ -35,11 +37,19 @@ def test_responses_match_kafkas_except_for_the_known_differences(tmp_path):
     assert (tmp_path / "junit.xml").read_text().count("<testcase") > 2000
 
 
+@pytest.mark.alone
 @pytest.mark.long
 def test_a_live_kafka_responds_as_our_broker_does(tmp_path):
     done = ordeal(tmp_path, "conform", "--fresh", "--json")
     assert not unexpected(json.loads(done.stdout))
     assert done.returncode == 0, done.stderr[-3000:]
+
+
+def test_the_offset_queries_match_kafkas(tmp_path):
+    done = ordeal(tmp_path, "conform", "generated/ListOffsets/*", "--json")
+    result = json.loads(done.stdout)
+    assert not unexpected(result)
+    assert done.returncode == 0 and result["apis"]["ListOffsets"]["equal"] > 10, done.stderr[-3000:]
 
 
 @pytest.fixture(scope="module")
@@ -59,6 +69,7 @@ def leaves(values, path=()):
     return {at: leaf for name, value in inner for at, leaf in leaves(value, (*path, name)).items()}
 
 
+@pytest.mark.long
 def test_every_version_of_every_api_has_a_successful_response_with_data(place):
     _, _, offered = place
     wanted = {(api.name, v) for api in schema.apis().values() for v in api.versions if v in offered.get(api.key, schema.NONE)}
@@ -100,6 +111,7 @@ class OneField:
         return body
 
 
+@pytest.mark.long
 def test_a_proxy_that_changes_one_field_is_detected_in_every_api(place, monkeypatch):
     cluster, there, offered = place
     plain = {c.api: c for c in generated.everything() if "/plain@" in c.name and schema.find(c.api).key in offered}
