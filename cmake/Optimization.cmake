@@ -42,10 +42,6 @@ set(ORDEAL_SOURCES_light
   "workloads/history/(export|import)")
 
 function(ordeal_level out source)
-  if(ORDEAL_OPTIMIZE_ALL)
-    set(${out} full PARENT_SCOPE)
-    return()
-  endif()
   file(RELATIVE_PATH name ${CMAKE_SOURCE_DIR} ${source})
   foreach(level IN ITEMS none full light)
     foreach(pattern IN LISTS ORDEAL_SOURCES_${level})
@@ -56,6 +52,14 @@ function(ordeal_level out source)
     endforeach()
   endforeach()
   set(${out} none PARENT_SCOPE)
+endfunction()
+
+# ORDEAL_OPTIMIZE_ALL changes only the flags. The batches stay the same, so the dev build finds every name clash.
+function(ordeal_optimize source level)
+  if(NOT ORDEAL_OPTIMIZE_ALL)
+    get_property(options SOURCE ${source} PROPERTY COMPILE_OPTIONS)
+    set_property(SOURCE ${source} PROPERTY COMPILE_OPTIONS ${ORDEAL_FLAGS_${level}} ${options})  # a draft's -O0 wins
+  endif()
 endfunction()
 
 # Simulations spend their time all over these libraries. The simulator therefore links a second, optimized build of their

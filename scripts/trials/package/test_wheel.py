@@ -10,7 +10,7 @@ from pathlib import Path
 
 import confluent_kafka
 import pytest
-from harness import ROOT
+from harness import ROOT, ordeal, told
 from systems import OLDEST, PYTHONS, System
 
 pytestmark = pytest.mark.slow
@@ -155,3 +155,14 @@ def test_the_wheel_has_the_licences_of_all_that_it_ships(wheel):
     for name in ("GPL-2", "GPL-3", "LGPL-2.1", "Apache-2.0"):
         assert "TERMS AND CONDITIONS" in (home / "licenses" / "common-licenses" / name).read_text()
     assert "apt-get source rocksdb=" in index
+
+
+@pytest.mark.long
+@pytest.mark.alone
+@pytest.mark.timeout(3600)
+def test_the_optimized_build_is_packaged_and_simulates_like_the_development_build(tmp_path):
+    """The other tests package the development build."""
+    done = ordeal(tmp_path, "package", "--out", str(tmp_path), timeout_s=3500, ORDEAL_BIN="")
+    assert done.returncode == 0 and list(tmp_path.glob("*.whl")), told(done)
+    programs = (ROOT / "build" / preset / "bin" / "ordeal-sim" for preset in ("dev", "wheel"))
+    assert len({json.loads(subprocess.check_output([program, "--seed", "1", "--json"]))["digest"] for program in programs}) == 1

@@ -18,6 +18,7 @@ from ordeal.errors import OrdealError, usage
 from ordeal.toolchain import build
 
 NEMESIS = "faults/real/nemesis_tests"
+RUNNER = "scripts/tests/test_runner.py"
 # The tests of these directories are located elsewhere.
 ELSEWHERE = {
     "scripts/ordeal": ("scripts/tests",),
@@ -52,8 +53,9 @@ class Chosen:
     def targets(self) -> tuple[str, ...]:
         """Returns the targets to build. Trials run the real programs."""
         real = any(map(_runs_programs, self.files))
-        injector = ("ordeal-nemesis",) if not real and any(file.startswith(NEMESIS) or _reads_plans(file) for file in self.files) else ()
-        return (*sorted(self.cases), *injector, *((*build.TRIAL_TARGETS, *build.OTHER_PROGRAMS, "ordeal-check-audit") if real else ()))
+        injector = ("ordeal-nemesis",) if any(file.startswith(NEMESIS) or _reads_plans(file) for file in self.files) else ()
+        programs = (*build.TRIAL_TARGETS, *build.OTHER_PROGRAMS, "ordeal-check-audit") if real else injector
+        return (*sorted(self.cases), *programs, *(["ordeal_doctest_main"] if RUNNER in self.files else []))
 
 
 def choose(names: Iterable[str], table: str, suites: Collection[str] = (), by_subject: bool = False) -> Chosen:
@@ -112,7 +114,8 @@ def _runs_programs(file: str) -> bool:
     """Returns whether a Python test needs the built programs. Most tests in scripts/tests use fakes."""
     return (
         file.startswith("scripts/trials")
-        or re.search(r"paths\.binary\(|judges\.figures\(|catalog\.", (paths.ROOT / file).read_text()) is not None
+        or re.search(r"paths\.binary\(|build\.ensure\(Terminal\(\)|judges\.figures\(|catalog\.", (paths.ROOT / file).read_text())
+        is not None
     )
 
 
