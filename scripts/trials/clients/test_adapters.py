@@ -205,9 +205,9 @@ def test_a_client_host_whose_adapter_fails_has_failed_itself(cluster, tmp_path, 
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("client", ("java", pytest.param("python", marks=pytest.mark.ci)))
-def test_a_trial_driven_through_an_adapter_passes_and_says_what_drove_it(tmp_path, client):
-    done = ordeal(tmp_path, "run", "--client", client, "--plan", "kills", "--seed", "3", *UNTIL_CHECKED, "--rate", "400", "--clients", "1")
+@pytest.mark.parametrize("client, workload", (("java", "full"), ("python", "full"), pytest.param("python", "log", marks=pytest.mark.ci)))
+def test_a_trial_driven_through_an_adapter_passes_and_says_what_drove_it(tmp_path, client, workload):
+    done = ordeal(tmp_path, "run", "--client", client, "--workload", workload, "--plan", "kills", "--seed", "3", *UNTIL_CHECKED, "--rate", "400", "--clients", "1")
     assert done.returncode == 0, told(done)
     trial = json.loads((tmp_path / "latest" / "trial.json").read_text())
     assert trial["versions"][f"client {client}"].split()[0] in ("kafka-clients", "confluent-kafka")

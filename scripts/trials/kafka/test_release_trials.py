@@ -46,6 +46,7 @@ def survives_a_deposed_leader(runs, *arguments):
     assert json.loads((runs / "latest" / "trial.json").read_text())["read_back"]["topics"]["t"]["min.insync.replicas"] == "2"
 
 
+@pytest.mark.long
 def test_a_leader_that_loses_zookeeper_is_replaced(tmp_path):
     """From protocol version 2.7, this release can serve a deposed leader's uncommitted records (KAFKA-14704)."""
     survives_a_deposed_leader(tmp_path, "--kafka-version", "2.8.2", "--set", "inter.broker.protocol.version=2.6")
