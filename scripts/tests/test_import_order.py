@@ -16,7 +16,7 @@ PACKAGE = ROOT / "scripts" / "ordeal"
 LAYERS = (
     "_moved errors printable capacity locks tail agent",
     "paths arguments confinement kafka tokens",
-    "terminal facts runs reports credentials",
+    "terminal checkout facts runs reports credentials",
     "toolchain testbed cli workers",
     "config throwaway balance lint __main__",
     "layout api package injection",

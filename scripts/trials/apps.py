@@ -11,6 +11,8 @@ import sys
 import pytest
 from harness import ROOT, ordeal, told, verdict
 
+from ordeal.locks import locked
+
 EXAMPLES = ROOT / "docs" / "examples" / "app"
 BUILT = ROOT / "build" / "examples"
 # Blocks the link to each broker in turn and then kills the instances, so that one dies between an output and its commit.
@@ -59,9 +61,10 @@ def changed(directory, name, *pairs):
 def _build(language, tool, *arguments):
     if not shutil.which(tool):
         pytest.skip(f"no {tool} here")
-    done = subprocess.run(
-        [tool, *arguments], cwd=EXAMPLES / language, capture_output=True, text=True, env=os.environ | {"CGO_ENABLED": "0"}
-    )
+    with locked(BUILT):  # tests run in several processes
+        done = subprocess.run(
+            [tool, *arguments], cwd=EXAMPLES / language, capture_output=True, text=True, env=os.environ | {"CGO_ENABLED": "0"}
+        )
     assert done.returncode == 0, told(done)
 
 

@@ -64,7 +64,7 @@ std::map<std::string, std::int32_t> sent_to_a_pretended_broker() {
   });
   rd_kafka_t* handle = rd_kafka_new(RD_KAFKA_PRODUCER, conf, nullptr, 0);
   REQUIRE(handle != nullptr);
-  REQUIRE(rd_kafka_producev(handle, RD_KAFKA_V_TOPIC("t"), RD_KAFKA_V_VALUE(const_cast<char*>("v"), 1),
+  REQUIRE(rd_kafka_producev(handle, RD_KAFKA_VTYPE_TOPIC, "t", RD_KAFKA_VTYPE_VALUE, "v", std::size_t{1},
                             RD_KAFKA_V_END) == RD_KAFKA_RESP_ERR_NO_ERROR);
   REQUIRE(rd_kafka_flush(handle, 20000) == RD_KAFKA_RESP_ERR_NO_ERROR);
   rd_kafka_destroy(handle);

@@ -50,6 +50,7 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
     if budget_s == 0:
         raise usage("--budget must be more than 0")
     index, shards = (1, 1) if arguments.shard is None else shard_of(arguments.shard)
+    began = time.monotonic()
     chosen = _build(arguments, terminal)
     summary = Summary(terminal, strict_skips=os.environ.get("CI") in ("true", "1"))
     cases = _of_tier(arguments, jobs.find(chosen.files, {paths.build_dir() / name: files for name, files in chosen.cases.items()}))
@@ -74,7 +75,7 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
     if arguments.junit:
         (paths.ROOT / arguments.junit).write_text(summary.as_junit(), encoding="utf-8")
     if arguments.json:
-        print(json.dumps(summary.as_json()))
+        print(json.dumps(summary.as_json() | {"seconds": round(time.monotonic() - began, 1)}))
     return summary.exit_code
 
 

@@ -3,12 +3,11 @@
 That list can only shrink. A moved file's line is updated, a deleted file's line is removed, and no line is added.
 """
 
-import subprocess
 from collections import Counter
 from dataclasses import dataclass
 from pathlib import Path, PurePath
 
-from ordeal import paths
+from ordeal import checkout, paths
 from ordeal.errors import OrdealError, usage
 
 OLD_FILES = "scripts/ordeal/lint/old_files.txt"
@@ -57,8 +56,7 @@ def old_files() -> list[str]:
 def new_files() -> list[str]:
     """Returns the files to lint, relative to the root."""
     old = set(old_files())
-    known = set(_git("ls-files", "-z", "--cached", "--others", "--exclude-standard").split("\0")) - old
-    return sorted(name for name in known if (paths.ROOT / name).is_file() and (is_cpp(name) or is_python(name)))
+    return [name for name in checkout.files() if name not in old and (is_cpp(name) or is_python(name))]
 
 
 def within(names: list[str], wanted: list[str]) -> list[str]:
@@ -87,12 +85,12 @@ def wrong_lines(new: list[str]) -> list[Finding]:
 def _grown(lines: list[str]) -> list[Finding]:
     """The list may be no longer than CEILING, nor than any version of it that was committed."""
     limit, before = CEILING, lines[:CEILING]
-    commits = _git("log", "--format=%H", "--", OLD_FILES).split()
+    commits = checkout.git("log", "--format=%H", "--", OLD_FILES).split()
     if commits:
-        counts = [row.split(":") for row in _git("grep", "-c", "", *commits, "--", OLD_FILES).splitlines()]
+        counts = [row.split(":") for row in checkout.git("grep", "-c", "", *commits, "--", OLD_FILES).splitlines()]
         fewest, commit = min(((int(count), commit) for commit, _, count in counts), key=lambda pair: pair[0])
         if fewest <= limit:
-            limit, before = fewest, _git("show", f"{commit}:{OLD_FILES}").splitlines()
+            limit, before = fewest, checkout.git("show", f"{commit}:{OLD_FILES}").splitlines()
     if len(lines) <= limit:
         return []
     why = f"the list must not grow, but has {len(lines)} lines instead of {limit}: remove this line and fix the file"
@@ -102,14 +100,3 @@ def _grown(lines: list[str]) -> list[Finding]:
             found.append(Finding(OLD_FILES, number, f"'{name}' was added; {why}"))
         known[name] -= 1
     return found
-
-
-def _git(*arguments: str) -> str:
-    try:
-        return subprocess.run(["git", *arguments], cwd=paths.ROOT, capture_output=True, text=True, check=True).stdout
-    except (OSError, subprocess.CalledProcessError) as error:
-        raise OrdealError(
-            f"git {arguments[0]} failed, so the new files cannot be determined",
-            "lint needs git and a work tree",
-            detail=getattr(error, "stderr", "") or str(error),
-        ) from error

@@ -7,7 +7,7 @@ import tarfile
 from collections import defaultdict
 from pathlib import Path
 
-from ordeal import paths
+from ordeal import checkout, paths
 from ordeal.errors import OrdealError, usage
 from ordeal.terminal import Terminal
 from ordeal.toolchain import build
@@ -57,8 +57,7 @@ def _git(*arguments: str) -> bytes:
 
 def _sources(revision: str | None) -> dict[str, bytes]:
     if revision is None:
-        names = _git("ls-files", "-z", "--cached", "--others", "--exclude-standard").decode().split("\0")
-        return {name: (paths.ROOT / name).read_bytes() for name in names if (paths.ROOT / name).is_file()}
+        return {name: (paths.ROOT / name).read_bytes() for name in checkout.files()}
     with tarfile.open(fileobj=io.BytesIO(_git("archive", "--end-of-options", revision))) as archive:
         return {member.name: content.read() for member in archive if member.isfile() and (content := archive.extractfile(member))}
 

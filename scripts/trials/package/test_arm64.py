@@ -3,10 +3,9 @@
 import os
 import platform
 import subprocess
-import sys
 
 import pytest
-from harness import ROOT, environment
+from harness import ROOT, build
 from systems import made
 
 ROOMS = ("broker/base", "broker/wire", "broker/log", "broker/kv", "workloads/history")
@@ -30,10 +29,9 @@ def sysroot():
 
 
 @pytest.mark.long
-def test_checksums_codecs_logs_and_histories(tmp_path):
-    root, build = sysroot(), ROOT / "build" / "arm64"
-    programs = [build / room / f"ordeal_{room.partition('/')[2]}_test" for room in ROOMS]
-    command = [sys.executable, "-m", "ordeal", "build", "--preset", "arm64", *(program.name for program in programs)]
-    subprocess.run(command, env=environment(tmp_path, ORDEAL_SYSROOT=str(root), ORDEAL_BIN=""), check=True)
+def test_checksums_codecs_logs_and_histories(monkeypatch):
+    root, programs = sysroot(), [f"{room}/ordeal_{room.partition('/')[2]}_test" for room in ROOMS]
+    monkeypatch.setenv("ORDEAL_SYSROOT", str(root))
+    directory = build("arm64", *programs)
     for program in programs:
-        subprocess.run(["qemu-aarch64-static", "-L", root, program], cwd=ROOT, check=True)
+        subprocess.run(["qemu-aarch64-static", "-L", root, directory / program], cwd=ROOT, check=True)

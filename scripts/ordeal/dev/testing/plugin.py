@@ -14,7 +14,7 @@ from typing import Any
 
 import pytest
 
-from ordeal.dev.testing.suites import CI, DEFAULT, FAILED, LONG, PASSED, SKIPPED, TIMEOUT_S, Case, suite_of
+from ordeal.dev.testing.suites import CI, DEFAULT, FAILED, LONG, LONG_CPUS, PASSED, SKIPPED, TIMEOUT_S, Case, suite_of
 
 MARKERS = (
     "slow: left out by `./ordeal test --quick`",
@@ -54,7 +54,7 @@ def _case_of(item: pytest.Function) -> Case:
         item.nodeid,
         tier,
         timeout_s=marks.get("timeout", [TIMEOUT_S[tier]])[0],
-        cpus=marks.get("cpus", [suite.cpus])[0],
+        cpus=marks.get("cpus", [max(suite.cpus, LONG_CPUS) if tier == LONG else suite.cpus])[0],
         alone=suite.alone or "alone" in marks or (tier != DEFAULT and "kafka" in parameters.values()),
         slow="slow" in marks,
         shares_setup=any(fixture.scope != "function" and fixture.baseid for fixture in fixtures),

@@ -5,13 +5,12 @@ code, and data that only Python reads, is tested in a separate directory.
 """
 
 import re
-import subprocess
 from collections import defaultdict
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass, field
 from pathlib import Path, PurePosixPath
 
-from ordeal import paths
+from ordeal import checkout, paths
 from ordeal.dev.testing import subjects
 from ordeal.dev.testing.suites import suite_of
 from ordeal.errors import OrdealError, usage
@@ -84,11 +83,8 @@ def choose(names: Iterable[str], table: str, suites: Collection[str] = (), by_su
 
 def changed() -> list[str]:
     """Returns the files that differ from the last commit, including new ones."""
-    command = ["git", "status", "--porcelain", "-z", "--no-renames", "--untracked-files=all"]
-    done = subprocess.run(command, cwd=paths.ROOT, capture_output=True, text=True)
-    if done.returncode != 0:
-        raise OrdealError("git could not list the changed files", "name the files instead", detail=done.stderr)
-    return [line[3:] for line in done.stdout.split("\0") if line]
+    status = checkout.git("status", "--porcelain", "-z", "--no-renames", "--untracked-files=all")
+    return [line[3:] for line in status.split("\0") if line]
 
 
 def named(arguments: Iterable[str]) -> list[str]:

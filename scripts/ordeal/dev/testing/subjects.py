@@ -7,11 +7,9 @@ file, the helpers that it imports, and the code that it was written to test.
 import fnmatch
 import hashlib
 import re
-import subprocess
 from pathlib import PurePosixPath
 
-from ordeal import paths
-from ordeal.errors import OrdealError
+from ordeal import checkout, paths
 
 PYTHON = "scripts/ordeal/"
 CPP = "broker/ checker/ faults/ simulator/ workloads/"
@@ -59,12 +57,7 @@ def prefixes_of(test_file: str) -> tuple[str, ...]:
 
 def fingerprints(test_files: set[str]) -> dict[str, str]:
     """Returns a hash of each file's subject in the working tree. Unlike a commit, it survives a rebase and a shallow clone."""
-    command = ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"]
-    done = subprocess.run(command, cwd=paths.ROOT, capture_output=True, text=True)
-    if done.returncode != 0:
-        raise OrdealError("git could not list the source files", "run the long tests in a clone", detail=done.stderr)
-    names = [name for name in sorted(done.stdout.split("\0")) if (paths.ROOT / name).is_file()]
-    digests = {name: hashlib.sha256((paths.ROOT / name).read_bytes()).digest() for name in names}
+    digests = {name: hashlib.sha256((paths.ROOT / name).read_bytes()).digest() for name in checkout.files()}
 
     def fingerprint(prefixes: tuple[str, ...]) -> str:
         return hashlib.sha256(b"".join(digest for name, digest in digests.items() if name.startswith(prefixes))).hexdigest()[:8]

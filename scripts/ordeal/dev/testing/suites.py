@@ -5,6 +5,7 @@ from dataclasses import dataclass
 DEFAULT, CI, LONG = TIERS = ("default", "ci", "long")
 PASSED, FAILED, SKIPPED = OUTCOMES = ("passed", "failed", "skipped")
 TIMEOUT_S = {DEFAULT: 300, CI: 600, LONG: 1800}  # per test, unless it has a `timeout` marker
+LONG_CPUS = 0.9  # the least default weight of a long test, because long trials run at full rates and with JVMs
 
 
 @dataclass(frozen=True)

@@ -61,7 +61,6 @@ class Summary:
         return {
             "exit": self.exit_code,
             **_counts(self.results),
-            "seconds": round(time.monotonic() - self._began, 1),
             "failures": [result.case.name for result in self._with(FAILED)],
             "slowest": [{"seconds": round(result.seconds, 2), "name": result.case.id} for result in self._slowest()],
             "tests": [
