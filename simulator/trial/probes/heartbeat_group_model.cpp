@@ -129,6 +129,11 @@ class HeartbeatGroupModel final : public Model {
   [[nodiscard]] bool is_all_known() const {
     return std::ranges::all_of(members_, [](const Member& member) { return member.state == State::active; });
   }
+  static std::string names_of(const Partitions& partitions) {
+    std::string names;
+    for (const TopicPartition& at : partitions) names += (names.empty() ? "" : ", ") + at.to_string();
+    return names;
+  }
   static bool subscribes(const Member& member, const std::string& topic) {
     return std::ranges::count(member.topics, topic) > 0;
   }
@@ -198,8 +203,12 @@ class HeartbeatGroupModel final : public Model {
     client_->expect_success(response.error_code, kMembership, what);
     if (habit.loses_response) {
       const std::int32_t lost_epoch = response.member_epoch;
+      const Partitions granted = response.assignment ? by_name(response.assignment->topic_partitions) : Partitions();
       response = co_await send(*member, request_of(*member, true, true));
       client_->expect_success(response.error_code, kMembership, "after a lost response, " + what);
+      // If the retry begins a revocation, that includes what only the lost response had granted.
+      if (response.member_epoch == lost_epoch)
+        for (const TopicPartition& at : granted) member->owned.try_emplace(at, lost_epoch);
       member->epoch = lost_epoch;
       member->past_epochs.clear();
     }
@@ -415,11 +424,12 @@ class HeartbeatGroupModel final : public Model {
         continue;
       }
       const Partitions held = by_name(found->assignment.topic_partitions);
-      require(found->member_epoch == member.epoch &&
-                  (kShared ? held == member.assigned : std::ranges::equal(held, member.owned | std::views::keys)),
-              kMembership,
-              fmt::format("{} received epoch {}, but the coordinator has epoch {} or other partitions for it",
-                          member.id, member.epoch, found->member_epoch));
+      Partitions expected = kShared ? member.assigned : Partitions();
+      if constexpr (!kShared)
+        expected.insert(std::views::keys(member.owned).begin(), std::views::keys(member.owned).end());
+      require(found->member_epoch == member.epoch && held == expected, kMembership,
+              fmt::format("{} received epoch {} and partitions [{}], but the coordinator has epoch {} and [{}]",
+                          member.id, member.epoch, names_of(expected), found->member_epoch, names_of(held)));
     }
     require(described.members.size() == members_.size(), kMembership,
             "the group has a member that has left or was refused");
