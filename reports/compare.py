@@ -15,6 +15,12 @@ Document = dict[str, Any]
 Table = list[list[str]]  # the first row is the header
 
 
+def headline(document: dict[str, Any]) -> str:
+    if document.get("new_losses") and document["result"] != "worse":
+        return "B LOSES DATA"
+    return "TOO FEW TRIALS" if document.get("too_few") else WORDS[document["result"]]
+
+
 def write_all(directory: Path, document: Document) -> None:
     (directory / "compare.json").write_text(json.dumps(document, indent=2) + "\n")
     (directory / "junit.xml").write_text(_junit(document), encoding="utf-8")
@@ -26,7 +32,7 @@ def write_all(directory: Path, document: Document) -> None:
         **document,
         name=directory.name,
         kind=KINDS.get(document["exit"], "unknown"),
-        word=WORDS[document["result"]],
+        word=headline(document),
         configuration=titles(document),
         tiles=[
             (f"{side['failed']} of {document['counted']}", f"trials of {label} failed", "") for label, side in document["sides"].items()
@@ -59,7 +65,7 @@ def _spread(seconds: dict[str, float] | None) -> str:
 
 
 def _markdown(document: Document) -> str:
-    lines = [f"## {WORDS[document['result']]}: {markdown(document['sentence'])}", ""]
+    lines = [f"## {headline(document)}: {markdown(document['sentence'])}", ""]
     lines += [f"- {markdown(line)}" for line in (*titles(document), *document["notes"])]
     for header, *rows in tables(document).values():
         lines += ["", *(f"| {' | '.join(map(markdown, row))} |" for row in (header, ["---"] * len(header), *rows))]

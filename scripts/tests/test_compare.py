@@ -162,3 +162,18 @@ def test_a_side_becomes_options(tmp_path, monkeypatch, side, options):
 def test_an_invalid_side_is_rejected(side, cause):
     with pytest.raises(OrdealError, match=cause):
         sides.options_of(side)
+
+
+@pytest.mark.parametrize(
+    ("allowed_a", "allowed_b", "trials", "headline"),
+    [
+        ((), (), 23, "TOO FEW TRIALS"),
+        ((), ("duplicate",), 24, "NO CLEAR DIFFERENCE"),
+        ((), ("lost-write",), 24, "B LOSES DATA"),
+        (("lost-write",), ("lost-write",), 24, "NO CLEAR DIFFERENCE"),
+    ],
+)
+def test_the_headline_names_allowed_losses_and_too_few_trials(allowed_a, allowed_b, trials, headline):
+    side = SimpleNamespace(title="", command="")
+    found = document.describe(compare(always(allowed=frozenset(allowed_a)), always(allowed=frozenset(allowed_b)), trials), side, side)
+    assert (reports.headline(found), found["result"], found["exit"]) == (headline, "same", 0)

@@ -27,7 +27,7 @@ def shards_in(directories: list[Path]) -> tuple[Row, list[Path]]:
     for directory, own in found.items():
         if own["ledger"] not in LEDGERS:
             raise usage(f"{paths.shown(directory / shards.FILE)} names an unknown ledger")
-        if different := [key for key in whole if own.get(key) != whole[key]]:
+        if different := [key for key in whole if key != "campaign" and own.get(key) != whole[key]]:
             values = f"{different[0]} {own.get(different[0])} instead of {whole[different[0]]}"
             raise usage(f"{paths.shown(directory)} is not of the same soak test as {paths.shown(first)}: it has {values}")
     return whole, list(found)
@@ -48,9 +48,13 @@ def merge(whole: Row, directories: list[Path], out: Path) -> Row:
     seeds = range(whole["first"], whole["first"] + whole["seeds"])
     runs: dict[object, tuple[Row, Path]] = {}
     for shard in directories:
-        file = shard / whole["ledger"]
+        file, campaign = shard / whole["ledger"], documents.document(shard / shards.FILE).get("campaign")
         for row in documents.ledger(file) if file.exists() else ():
-            if row["commit"] != whole["commit"] or row.get("words", whole["options"]) != whole["options"]:
+            if (row.pop("campaign", None), row["commit"], row.get("words", whole["options"])) != (
+                campaign,
+                whole["commit"],
+                whole["options"],
+            ):
                 continue  # an earlier soak test of the same name
             is_seed = row.get("origin", "seed") == "seed"
             key = row["seed"] if is_seed else (row["seed"], row.get("digest"))

@@ -1,10 +1,10 @@
 """`ordeal soak`: many trials by seed, with a ledger that makes it resumable.
 
-Each finished trial is one line of runs/soak-<name>/ledger.jsonl. Started again with the same name, seeds that are in
-the ledger are not run again, unless the harness failed on them or the commit changed.
+Each finished trial is one line of runs/soak-<name>/ledger.jsonl. simulation/resumption.py decides which are reused.
 """
 
 import copy
+import dataclasses
 import functools
 import json
 import shutil
@@ -17,19 +17,21 @@ from ordeal import facts, paths, runs, workers
 from ordeal.cli import Parser
 from ordeal.errors import HARNESS, PASS, UNKNOWN, VIOLATION, OrdealError, usage, worst
 from ordeal.errors import OUTCOME_WORDS as WORDS
-from ordeal.simulation import findings, guided, shards
-from ordeal.tail import Tail, append
+from ordeal.simulation import findings, guided, resumption, shards
+from ordeal.tail import append
 from ordeal.terminal import Terminal, count, seconds
 from ordeal.toolchain import build
 from ordeal.trial import options, verdict
 from ordeal.trial.trial import Trial
 
 OWN_OPTIONS = ("--trials", "--hours", "--first", "--first-seed", "--name", "--seed", "--cluster", "--shard")  # no part of the command that repeats one trial
+OF_SIMULATIONS = ("sim", "seeds", "jobs", "ledger", "corpus")
+OF_BOTH = ("hours", "first", "name", "cluster", "shard", "json", "yes", "target", "time", "plan", "workload", "group_protocol", "nodes", "settings", "mutate")
 
 
 def parser() -> Parser:
-    p = Parser("soak", "Run many trials with consecutive seeds, or many simulations with --sim. Every option of `ordeal run` is "
-                       "accepted. Results are recorded in a ledger, so an interrupted soak test resumes where it stopped.",
+    p = Parser("soak", "Run many trials with consecutive seeds, or many simulations with --sim. Trials take the options of `ordeal run`, except "
+                       "--seed and --out. Results are recorded in a ledger, so an interrupted soak test resumes where it stopped.",
                "  ./ordeal soak --trials 10 --time 90s\n  ./ordeal soak --name night --hours 8 --plan kills\n  ./ordeal soak --sim --seeds 1000 --jobs 2 --ledger\n"
                "  ./ordeal soak --sim --seeds 100000 --cluster tcp://scheduler:8786 --corpus corpus\n  ./ordeal soak --trials 40 --shard 2/4")
     p.add_argument("--trials", type=int, default=10, metavar="N", help="the number of trials (default 10)")
@@ -50,32 +52,46 @@ def parser() -> Parser:
 def main(arguments, terminal) -> int:
     if (arguments.jobs is not None and arguments.jobs < 1) or (arguments.first is not None and arguments.first < 0):
         raise usage("--jobs must be at least 1, and --first must not be negative")
+    if arguments.trials < 1 or (arguments.hours is not None and not arguments.hours > 0):
+        raise usage("--trials must be at least 1, and --hours must be more than 0")
+    reject_unused(arguments)
     if arguments.sim:
         from ordeal.simulation import soak
 
         return soak.main(arguments, terminal)
-    for name in ("seeds", "jobs", "ledger", "corpus"):
-        if getattr(arguments, name):
-            raise usage(f"--{name} needs --sim")
     return trials(arguments, terminal)
+
+
+def reject_unused(arguments) -> None:
+    for action in parser()._actions:
+        option, value = action.option_strings[0], getattr(arguments, action.dest, None)
+        if value is None or action.dest in OF_BOTH or (value != action.const if action.nargs == 0 else value == action.default):
+            continue
+        if instead := {"seed": "--first", "out": "--name"}.get(action.dest):
+            raise usage(f"{option} does not apply to a soak test", f"use {instead}")
+        if action.dest in OF_SIMULATIONS and not arguments.sim:
+            raise usage(f"{option} needs --sim")
+        if action.dest not in OF_SIMULATIONS and arguments.sim:
+            raise usage(f"{option} applies only to trials on real processes", "with --sim each seed generates its own configuration; --time, --plan, --nodes and --set constrain it")
 
 
 def trials(arguments, terminal) -> int:
     arguments.first = 1 if arguments.first is None else arguments.first
     folder = runs.of_soak(arguments.name)
     ledger, commit = folder / "ledger.jsonl", facts.versions().get("commit", "")
-    done = {row["seed"]: row for row in Tail(ledger).read() if row.get("commit") == commit and row["exit"] != HARNESS}
     every = range(arguments.first, arguments.first + arguments.trials)
     seeds = shards.of(arguments.shard, every)
-    if every:
-        shards.describe(folder, ledger.name, commit, options.without(sys.argv[2:], *OWN_OPTIONS), every)
     build.ensure(terminal)
+    resolved = dataclasses.asdict(options.resolve(arguments)) | dict.fromkeys(("seed", "command", "consented"))
+    campaign, earlier = resumption.resume(ledger, resumption.fingerprint([commit, resolved], build.TRIAL_TARGETS), seeds)
+    shards.describe(folder, ledger.name, commit, options.without(sys.argv[2:], *OWN_OPTIONS), every, campaign)
+    done = {row["seed"]: row for row in earlier}
     began, rows = time.monotonic(), [done[seed] for seed in seeds if seed in done]
     terminal.lines(f"{line_of(row)} (from the ledger)" for row in rows)
     specs = (spec_of(arguments, seed, folder) for seed in seeds
              if seed not in done and not (arguments.hours and time.monotonic() - began > arguments.hours * 3600))
     for row in on_cluster(arguments.cluster, specs) if arguments.cluster else (one(spec, terminal) for spec in specs):
-        append(ledger, row | {"commit": commit})
+        append(ledger, row | {"commit": commit, "campaign": campaign})
         rows.append(row)
         terminal.line(line_of(row))
     return finish(arguments, terminal, sorted(rows, key=lambda row: row["seed"]), folder)
@@ -144,7 +160,7 @@ def finish(arguments, terminal, rows: list[dict], folder: Path) -> int:
     faults = sum((Counter(row.get("faults")) for row in rows), Counter())
     tally = {word: codes.count(code) for code, word in WORDS.items()}
     if arguments.json:
-        print(json.dumps({"exit": worst(codes), "trials": len(rows), **tally, "faults": faults, "ledger": str(folder / "ledger.jsonl")}))
+        print(json.dumps({"exit": worst(codes or [UNKNOWN]), "trials": len(rows), **tally, "faults": faults, "ledger": str(folder / "ledger.jsonl")}))
     kinds = ", ".join(f"{n} {kind}" for kind, n in sorted(faults.items()))
     terminal.line()
     findings.show(terminal, findings.grouped(rows))
@@ -152,4 +168,4 @@ def finish(arguments, terminal, rows: list[dict], folder: Path) -> int:
                   f"{tally['harness failed']} harness failed · {count(sum(faults.values()), 'fault')} took effect ({kinds or 'none'})")
     bad = next((row for row in rows if row["exit"] in (VIOLATION, HARNESS, UNKNOWN)), None)
     terminal.line(f"next: open {paths.shown(Path(bad['folder']) / 'report.html')}" if bad else f"ledger: {paths.shown(folder / 'ledger.jsonl')}")
-    return worst(codes)
+    return worst(codes or [UNKNOWN])

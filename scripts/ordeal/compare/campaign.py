@@ -119,14 +119,14 @@ class Campaign:
         }
 
     def conclude(self, found: dict[str, Any]) -> int:
-        from ordeal.reports.compare import WORDS, tables, titles, write_all
+        from ordeal.reports.compare import headline, tables, titles, write_all
 
         terminal = self._terminal
         write_all(self.directory, found)
         for table in tables(found).values():
             widths = [max(map(len, column)) + 2 for column in zip(*table, strict=True)]
             terminal.lines(["", *("  " + "".join(map(str.ljust, row, widths)).rstrip() for row in table)])
-        terminal.lines(["", f"{WORDS[found['result']]}  {found['sentence']}"])
+        terminal.lines(["", f"{headline(found)}  {found['sentence']}"])
         terminal.lines(f"  {line}" for line in (*titles(found), *found["notes"]))
         terminal.line(f"  report  {paths.shown(self.directory / 'compare.html')}")
         if self._arguments.json:

@@ -11,6 +11,7 @@ UNTESTABLE = 125  # `git bisect run` skips a commit with this exit code
 ANY = "any violation"
 ANY_SHARE = 0.8  # of the error probability; the properties share the rest
 MOSTLY_EXCLUDED_AFTER = 10  # pairs
+LOSSES = {"lost-write", "vanished-read", "lost-commit", "torn-transaction", "input-skipped", "commit-without-output", "app-lost-input"}
 
 
 @dataclass(frozen=True)
@@ -96,6 +97,16 @@ class Comparison:
         if self.difference() or (self.mostly_excluded and len(self.pairs) >= MOSTLY_EXCLUDED_AFTER):
             return True
         return sequential.rules_out(self.resolution, sum(a.violated != b.violated for a, b in self.counted), len(self.counted))
+
+    @property
+    def too_few(self) -> bool:
+        """No difference was found, but none was ruled out either."""
+        return self.result == "same" and not self.finished
+
+    def new_losses(self) -> set[str]:
+        """Returns the allowed losses of B that no trial of A has."""
+        of_a = {name for a, _ in self.pairs for name in a.allowed | a.violated}
+        return {name for _, b in self.pairs for name in b.allowed & LOSSES} - of_a
 
     @property
     def exit_code(self) -> int:

@@ -16,6 +16,8 @@ def describe(comparison: Comparison, a: Series, b: Series) -> dict[str, Any]:
         "schema": 1,
         "exit": comparison.exit_code,
         "result": comparison.result,
+        "too_few": comparison.too_few,
+        "new_losses": sorted(comparison.new_losses()),
         "sentence": sentence(comparison),
         "notes": notes(comparison),
         "counted": len(comparison.counted),
@@ -28,6 +30,16 @@ def describe(comparison: Comparison, a: Series, b: Series) -> dict[str, Any]:
 
 
 def sentence(comparison: Comparison) -> str:
+    text = _statistics(comparison)
+    if comparison.too_few:
+        text = f"too few trials to rule out a difference of {comparison.resolution:.0%}: {text}"
+    if losses := comparison.new_losses():
+        trials = f"{sum(bool(b.allowed & losses) for _, b in comparison.pairs)} of {count(len(comparison.pairs), 'trial')}"
+        text = f"only B lost data ({', '.join(sorted(losses))}) in {trials}, which its configuration allows; {text}"
+    return text
+
+
+def _statistics(comparison: Comparison) -> str:
     trials, (overall, *properties) = len(comparison.counted), comparison.findings()
     if found := comparison.difference():
         return _rates(found, properties, trials)

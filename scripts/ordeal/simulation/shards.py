@@ -19,7 +19,7 @@ def of(shard: str | None, seeds: Sequence[int]) -> Sequence[int]:
     return seeds[(index - 1) * len(seeds) // shards : index * len(seeds) // shards]
 
 
-def describe(directory: Path, ledger: str, commit: str, options: list[str], seeds: Sequence[int]) -> None:
+def describe(directory: Path, ledger: str, commit: str, options: list[str], seeds: Sequence[int], campaign: str | None = None) -> None:
     """Records what the whole soak test consists of, so that `ordeal merge` can tell whether it is complete."""
     document = {"schema": 1, "ledger": ledger, "commit": commit, "options": options, "first": seeds[0], "seeds": len(seeds)}
-    (directory / FILE).write_text(json.dumps(document, indent=1) + "\n")
+    (directory / FILE).write_text(json.dumps(document | {"campaign": campaign}, indent=1) + "\n")
