@@ -53,6 +53,7 @@ nav:
       - reference/faults.md
       - reference/plans.md
       - reference/guarantees.md
+      - reference/allowances.md
       - reference/verdicts.md
       - reference/workloads.md
       - reference/targets.md

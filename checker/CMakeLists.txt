@@ -5,7 +5,7 @@ add_custom_command(
   COMMAND ${CMAKE_COMMAND} -DIN=${CMAKE_CURRENT_SOURCE_DIR}/properties/promises.json -DOUT=${promises_cpp}
           -P ${CMAKE_CURRENT_SOURCE_DIR}/properties/embed.cmake
   DEPENDS properties/promises.json properties/embed.cmake VERBATIM)
-ordeal_library(ordeal_checker ordeal_history ordeal_base nlohmann_json::nlohmann_json Threads::Threads ROOMS evidence properties properties/checks verdict)
+ordeal_library(ordeal_checker ordeal_history ordeal_base nlohmann_json::nlohmann_json Threads::Threads ROOMS allowances evidence properties properties/checks verdict)
 target_sources(ordeal_checker PRIVATE ${promises_cpp})
 add_subdirectory(command)
 add_subdirectory(audit)

@@ -33,6 +33,7 @@ set(ORDEAL_SOURCES_light
   "broker/meta/image"
   "broker/replica/(fetcher.*|manager_(fetch|local_log|requests|roles|tasks)|partition.*|replica.*|throttle)"
   "broker/server/(connection|dispatch|fetch_session|policy|producer_turns|server|handlers/(fetch|produce))"
+  "checker/allowances/(deletions|explainer|late_requests|lost_logs|producer_restarts)"
   "checker/(evidence|live|properties/checks)/.*"
   "checker/verdict/(aggregates|availability|check|generate|judge)"
   "faults/real/links/(frame|impairer|link_engine)"
@@ -70,18 +71,22 @@ if(ORDEAL_OPTIMIZE_ALL OR ORDEAL_SANITIZE)
 endif()
 list(TRANSFORM ORDEAL_SIMULATED PREPEND ordeal_)
 
-# Of the copies of a template or inline function, the linker keeps the first. A library's optimized objects therefore go
-# to the front of every link line, or optimized code would call the -O0 copies.
-function(ordeal_link_optimized_first library)
-  if(ORDEAL_OPTIMIZE_ALL)
-    return()
-  endif()
+function(ordeal_declare_second_build library)
   if(library IN_LIST ORDEAL_SIMULATED AND NOT TARGET ${library}_again)
     add_library(${library}_again OBJECT EXCLUDE_FROM_ALL)
     set_property(TARGET ${library}_again PROPERTY ORDEAL_FLAGS_AGAIN -O2 -g1)
     target_link_libraries(${library}_again PRIVATE ${library})
     target_compile_options(${library}_again PRIVATE $<TARGET_PROPERTY:${library},COMPILE_OPTIONS>)
   endif()
+endfunction()
+
+# Of the copies of a template or inline function, the linker keeps the first. A library's optimized objects therefore go
+# to the front of every link line, or optimized code would call the -O0 copies.
+function(ordeal_link_optimized_first library)
+  if(ORDEAL_OPTIMIZE_ALL)
+    return()
+  endif()
+  ordeal_declare_second_build(${library})
   foreach(source IN LISTS ARGN)
     get_property(options SOURCE ${source} PROPERTY COMPILE_OPTIONS)
     get_property(apart SOURCE ${source} PROPERTY ORDEAL_APART)

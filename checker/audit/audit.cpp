@@ -6,27 +6,37 @@
 namespace ordeal::checker::audit {
 namespace {
 
-Result<bool> is_detected(Draft draft, const Plant& plant, Prop prop) {
+std::uint64_t explained(const Verdict& verdict) {
+  std::uint64_t total = 0;
+  for (const Allowance& allowance : verdict.allowances)
+    for (const auto& [property, count] : allowance.anomalies) total += count;
+  return total;
+}
+
+Status try_plant(Draft draft, const Plant& plant, const Verdict& before, Row& row) {
+  const Prop prop = row.reported.kind;
   plant(draft);
   const auto verdict = check(draft.history(), draft.context(), {.max_witnesses = 1, .threads = 1});
   if (!verdict) return fail(verdict.error().at(std::string("after planting ") + prop->name));
-  const Property* row = verdict->find(prop->name);
-  if (row == nullptr) return false;
+  const Property* found = verdict->find(prop->name);
+  ++row.planted;
   // A write that the final read did not reach may be late and not lost, so `unseen` only prevents a pass.
-  if (prop == &kUnseen) return row->count > 0 && verdict->outcome != Outcome::pass;
-  return row->status == Standing::violated && verdict->outcome == Outcome::fail;
+  if (found != nullptr && verdict->outcome != Outcome::pass &&
+      (prop == &kUnseen ? found->count > 0 : found->status == Standing::violated))
+    ++row.detected;
+  else if (verdict->outcome != before.outcome)
+    ++row.unknown;
+  else if (explained(*verdict) > explained(before))
+    ++row.allowed;
+  return {};
 }
 
-Status try_plants(const Draft& original, const Plants& plants, std::size_t wanted, Row& row) {
+Status try_plants(const Draft& original, const Verdict& before, const Plants& plants, std::size_t wanted, Row& row) {
   std::vector<bool> tried(plants.size());
   const auto attempt = [&](std::size_t at) -> Status {
     if (tried[at]) return {};
     tried[at] = true;
-    const auto detected = is_detected(original, plants[at], row.reported.kind);
-    if (!detected) return fail(detected.error());
-    ++row.planted;
-    row.detected += *detected ? 1U : 0U;
-    return {};
+    return try_plant(original, plants[at], before, row);
   };
   for (std::size_t i = 0; i < wanted && !plants.empty(); ++i)
     ORDEAL_TRY(attempt(wanted == 1 ? 0 : i * (plants.size() - 1) / (wanted - 1)));
@@ -52,8 +62,7 @@ Result<std::vector<Row>> audit_run(const history::History& history, const Contex
   if (!verdict) return fail(verdict.error());
   auto index = build_index(copy);
   if (!index) return fail(index.error());
-  const Findings::PromiseTable everything;
-  Findings known(everything, 0, false);  // the verdict already has them
+  Findings known(0, Findings::ignore);  // the verdict already has them
   scan_reads(*index, known);
   Journal journal = build_journal(*index, context.settings);
   auto queues = build_queues(*index);
@@ -65,7 +74,7 @@ Result<std::vector<Row>> audit_run(const history::History& history, const Contex
     const Property* reported = verdict->find(planter.property);
     if (reported == nullptr) continue;
     Row& row = rows.emplace_back(*reported);
-    if (row.claims_held()) ORDEAL_TRY(try_plants(original, planter.plants(recorded), options.plants, row));
+    if (row.claims_held()) ORDEAL_TRY(try_plants(original, *verdict, planter.plants(recorded), options.plants, row));
   }
   return rows;
 }

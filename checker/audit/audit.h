@@ -11,6 +11,10 @@ namespace ordeal::checker::audit {
 struct Row {
   Property reported;  // in the verdict of the unedited run
   std::size_t planted = 0, detected = 0;
+  std::size_t unknown = 0, allowed = 0;  // of the others: the verdict was UNKNOWN, or another property failed; it
+                                         // reported an allowance for the plant
+
+  [[nodiscard]] std::size_t passed() const { return planted - detected - unknown - allowed; }
 
   // `allowed` under a guarantee means that it held apart from known differences.
   [[nodiscard]] bool claims_held() const {

@@ -42,11 +42,14 @@ const char* result_of(const Row& row) {
 void print_rows(const std::vector<Row>& rows, bool as_json) {
   nlohmann::json json = nlohmann::json::object();
   for (const Row& row : rows) {
-    json[row.reported.name] = {
-        {"result", result_of(row)}, {"planted", row.planted}, {"detected", row.detected}, {"why", row.reported.why}};
+    json[row.reported.name] = {{"result", result_of(row)}, {"planted", row.planted}, {"detected", row.detected},
+                               {"unknown", row.unknown},   {"allowed", row.allowed}, {"passed", row.passed()},
+                               {"why", row.reported.why}};
     if (as_json) continue;
     fmt::print("{:<28} {:<13} {}\n", row.reported.name, result_of(row),
-               row.claims_held() ? fmt::format("{} of {}", row.detected, row.planted) : row.reported.why);
+               row.claims_held() ? fmt::format("{} of {}; {} unknown, {} allowed, {} passed", row.detected, row.planted,
+                                               row.unknown, row.allowed, row.passed())
+                                 : row.reported.why);
   }
   if (as_json) fmt::print("{}\n", json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
 }

@@ -89,7 +89,7 @@ bool polled_afterwards(const Acquisition& first, const Acquisition& other) {
 // Another member is waiting in a poll while the first holds the lock, and receives the record at once.
 // Only locks that provably last are used. If the client does not report the broker, a fault can end a lock unnoticed.
 Plants lock_twice(const Recorded& run) {
-  const Evidence evidence(run.context, run.index.t0_ns);
+  const Evidence evidence(run.context);
   const auto calm = [&](const Acquisition& one) {
     return confirmed(one) && (one.node != kNoNode || !evidence.troubled_between(one.requested_ns, one.ack_done_ns));
   };
@@ -142,7 +142,7 @@ Plants repeat_count(const Recorded& run) {
 
 // Under dense faults, lost fetches can explain the absence of almost any record, so only the others are withheld.
 Plants skip_record(const Recorded& run) {
-  const Evidence evidence(run.context, run.index.t0_ns);
+  const Evidence evidence(run.context);
   std::vector<Deliveries> fresh;
   for (std::size_t object = 0; object < run.journal.queues.size(); ++object) {
     const Partition& partition = run.index.partitions[object];
@@ -154,7 +154,7 @@ Plants skip_record(const Recorded& run) {
         if (one->count != 1 || queue.limit <= 0 || value >= run.index.sends.size()) continue;
         const Unsettled skipped{
             .offset = one->offset, .limit = queue.limit, .since_ns = run.index.sends[value].invoke_ns};
-        if (unseen.explain(skipped).cause == Cause::matrix)
+        if (unseen.explain(skipped).cause == Symptom::plain)
           fresh.push_back({static_cast<std::uint16_t>(object), &queue, one});
       }
     }
@@ -187,7 +187,7 @@ Plants keep_lock(const Recorded& run) {
 
 // The leader passes over the partition in every fetch of a series, and only then delivers the record that was waiting.
 Plants starve_partition(const Recorded& run) {
-  const Evidence evidence(run.context, run.index.t0_ns);
+  const Evidence evidence(run.context);
   std::vector<Deliveries> sites;
   for (std::size_t number = 0; number < run.journal.queues.size(); ++number) {
     const auto object = static_cast<std::uint16_t>(number);

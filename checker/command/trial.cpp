@@ -38,6 +38,7 @@ constexpr const char* kHelp = R"(ordeal-check: check a recorded history for viol
   ordeal-check FILE.jsonl               check an imported history (JSON lines; also gzip, a pipe, or -)
   ordeal-check --model M FILE           check any history of operations (see ordeal-check --model help)
   ordeal-check --properties             list the checked properties as a Markdown table
+  ordeal-check --allowances             list the kinds of allowance as a Markdown table
   ordeal-check --bench N                benchmark the checker on a generated history of N operations
 
   --promise SET     the guarantees to require: declared (those that follow from the settings; default), client,
@@ -79,11 +80,12 @@ int harness(const Error& error) {
 
 // -1: go on; otherwise exit with it.
 int parse_trial(int argc, char** argv, TrialArguments& out) {
-  bool help = false, version = false, properties = false;
+  bool help = false, version = false, properties = false, allowances = false;
   const auto words = cli::parse(argc, argv, {
       cli::flag("-h,--help", help),
       cli::flag("--version", version),
       cli::flag("--properties", properties),
+      cli::flag("--allowances", allowances),
       cli::flag("--json", out.json),
       cli::flag("--cluster-only", out.cluster_only),
       cli::text("--promise", out.promise),
@@ -100,6 +102,7 @@ int parse_trial(int argc, char** argv, TrialArguments& out) {
   if (help) return fmt::print("{}", kHelp), 0;
   if (version) return fmt::print("ordeal-check {}\n", ORDEAL_VERSION), 0;
   if (properties) return fmt::print("{}", checker::property_table(checker::kProperties)), 0;
+  if (allowances) return fmt::print("{}", checker::allowance_table()), 0;
   if (!words) return usage(words.error().text);
   out.inputs = *words;
   if (out.format != "ordeal" && out.format != "jsonl")

@@ -308,8 +308,7 @@ class Exporter {
 Result<formats::History> exported(const history::History& history) {
   auto index = checker::build_index(history);
   if (!index) return fail(index.error());
-  const checker::Findings::PromiseTable promises;
-  checker::Findings findings(promises, 0, false);
+  checker::Findings findings(0, checker::Findings::ignore);
   checker::scan_reads(*index, findings);
   const checker::Journal journal = checker::build_journal(*index, {});
   return Exporter(history, *index, journal).run();

@@ -288,8 +288,13 @@ class KeyChecks {
       return fail(Errc::internal,
                   fmt::format("key {}: this is a bug in the checker, please report it with the file: {}", name(),
                               index.error().text));
-    const checker::Findings::PromiseTable promises;
-    checker::Findings findings(promises, kSpelledOut, false);
+    // Such a history has no settings or faults. It states where its log starts, and everything above must be there.
+    checker::Findings findings(kSpelledOut, [&](Finding& finding) {
+      const bool deleted =
+          finding.prop == &checker::kLostWrite && index->partitions[finding.object].removed(finding.offset);
+      return deleted || finding.symptom == checker::Symptom::unproven ? checker::Standing::held
+                                                                      : checker::Standing::violated;
+    });
     checker::scan_reads(*index, findings);
     check(*index, findings);
     for (const Prop prop : wanted) {

@@ -1,9 +1,7 @@
 #include "checker/evidence/evidence.h"
 
 #include <algorithm>
-#include <array>
 #include <charconv>
-#include <limits>
 #include <tuple>
 
 #include "checker/evidence/power_loss.h"
@@ -45,6 +43,8 @@ void apply(const FaultEvent& event, FaultSpan& span) {
     span.evidence += (span.evidence.empty() ? "" : "; ") + evidence;
   if (const std::string planned = text_of(event.body, "planned"); !planned.empty()) span.planned = planned;
   if (const std::string resolved = text_of(event.body, "resolved"); !resolved.empty()) span.resolved = resolved;
+  span.invoked |= event.event == "fault.invoke" || event.event == "fault.begin";
+  if (event.event != "fault.converged") span.last_event_ns = event.t_ns;
   if (event.event == "fault.begin") {
     // The effect may have begun before it was observed.
     span.begin_ns = std::min(event.t_ns, static_cast<std::uint64_t>(number_of(event.body, "since", INT64_MAX)));
@@ -64,16 +64,6 @@ void apply(const FaultEvent& event, FaultSpan& span) {
   } else if (event.event == "fault.converged") {
     span.converged_ns = event.t_ns;
   }
-}
-
-// Adds the nodes that may have shut down uncleanly. Without fsync, they lose their eligibility to lead (KIP-966).
-std::set<std::int32_t> with_stopped(std::set<std::int32_t> nodes, const std::vector<FaultSpan>& faults) {
-  for (const FaultSpan& fault : faults) {
-    const bool stops = std::ranges::any_of(std::array{"proc.kill", "proc.restart", "node.", "disk.", "memory.", "broker."},
-                                           [&](const char* prefix) { return fault.kind.starts_with(prefix); });
-    if (stops && fault.acted()) nodes.insert(fault.nodes.begin(), fault.nodes.end());
-  }
-  return nodes;
 }
 
 }  // namespace
@@ -154,17 +144,19 @@ std::vector<FaultSpan> fault_spans(const std::vector<FaultEvent>& events) {
 std::map<TopicPartition, PartitionStory> partition_stories(const std::vector<TraceEvent>& traces) {
   std::map<TopicPartition, PartitionStory> stories;
   for (const TraceEvent& event : traces) {
-    const bool leader = event.kind == "partition.leader";
-    const bool unclean = event.kind == "partition.unclean";
-    if (!leader && !unclean && event.kind != "partition.isr") continue;
+    // A watcher reports internal topics under kinds of their own, so that plans do not aim at them.
+    const bool leader = event.kind == "partition.leader" || event.kind == "internal.leader";
+    const bool has_isr = leader || event.kind == "partition.isr" || event.kind == "internal.isr";
+    const bool follower = event.kind == "partition.follower";
+    if (!has_isr && !follower && event.kind != "partition.unclean" && event.kind != "internal.dropped") continue;
     const TopicPartition name{text_of(event.body, "topic"),
                               static_cast<PartitionId>(number_of(event.body, "partition", -1))};
-    if (unclean) {
-      stories[name].unclean = true;
-      continue;
-    }
     const auto epoch = static_cast<LeaderEpoch>(number_of(event.body, "leader_epoch", -1));
     PartitionStory& story = stories[name];
+    if (leader || follower) story.roles[event.node].emplace(epoch, event.t_ns);
+    if (event.kind == "partition.unclean") story.unclean.insert(epoch);
+    story.has_gaps |= event.kind == "internal.dropped";
+    if (!has_isr) continue;
     // A watcher saw it some time after it happened, and says since when it can have been so.
     const auto not_before =
         static_cast<std::uint64_t>(number_of(event.body, "not_before", static_cast<std::int64_t>(event.t_ns)));
@@ -172,6 +164,7 @@ std::map<TopicPartition, PartitionStory> partition_stories(const std::vector<Tra
     story.isr.push_back(
         {event.t_ns, epoch, number_of(event.body, "partition_epoch", -1), parse_nodes(text_of(event.body, "isr"))});
   }
+  std::erase_if(stories, [](const auto& entry) { return entry.second.isr.empty(); });
   for (auto& [name, story] : stories) {
     sort_stably(story.reigns, [](const Reign& reign) { return std::pair(reign.epoch, reign.from_ns); });
     const auto same = std::ranges::unique(story.reigns, {}, &Reign::epoch);
@@ -181,24 +174,16 @@ std::map<TopicPartition, PartitionStory> partition_stories(const std::vector<Tra
   return stories;
 }
 
-Evidence::Evidence(const Context& context, std::uint64_t t0_ns)
-    : settings_(setting_facts(context.settings)),
-      unclean_permitted_(context.settings.unclean),
-      anything_possible_(!context.faults_known),
-      min_isr_(static_cast<std::size_t>(std::max(1, std::min(context.settings.min_isr, context.settings.replication)))),
-      t0_ns_(t0_ns),
+Evidence::Evidence(const Context& context)
+    : anything_possible_(!context.faults_known),
+      brokers_(context.nodes.begin(), context.nodes.end()),
       faults_(fault_spans(context.faults)),
       stories_(partition_stories(context.traces)),
       removals_(removals_in(context.traces)) {
-  static const std::set<std::string> kDamage{"node.amnesia", "node.rollback", "disk.wipe",
-                                             "disk.bitflip", "disk.torn",     "disk.fsync_lie", "disk.truncate"};
-  for (const FaultSpan& fault : faults_) {
+  for (const FaultSpan& fault : faults_)
     anything_possible_ |= fault.status == "failed";  // undone, but perhaps not before it did something
-    if (!fault.acted()) continue;
-    lost_power_ |= is_power_failure(fault) && !fault.nodes.empty();
-    if (kDamage.contains(fault.kind)) damaged_.insert(fault.nodes.begin(), fault.nodes.end());
-  }
   for (const TraceEvent& event : context.traces) {
+    if (event.kind == "broker.start") self_traced_.insert(event.node);
     if (event.kind == "trace.dropped") dropped_ += static_cast<std::uint64_t>(number_of(event.body, "count", 1));
     if (event.kind != "log.retention") continue;
     const TopicPartition name{text_of(event.body, "topic"), static_cast<PartitionId>(number_of(event.body, "partition", -1))};
@@ -230,91 +215,19 @@ std::uint64_t Evidence::counted() const {
   return static_cast<std::uint64_t>(std::ranges::count_if(faults_, &FaultSpan::counts));
 }
 
-// True if at some time the in-sync replicas were all among `nodes`; unknown replicas count as if.
-bool Evidence::whole_isr_within(const TopicPartition& partition, const std::set<std::int32_t>& nodes) const {
-  if (nodes.empty()) return false;
-  const auto story = stories_.find(partition);
-  if (story == stories_.end() || story->second.isr.empty()) return true;
-  return std::ranges::any_of(story->second.isr, [&](const IsrState& state) {
-    return state.isr.empty() || std::ranges::includes(nodes, state.isr);
-  });
+const PartitionStory& Evidence::story(const TopicPartition& partition) const {
+  static const PartitionStory kEmpty;
+  const auto found = stories_.find(partition);
+  return found == stories_.end() ? kEmpty : found->second;
 }
 
-// The minimum of an internal topic is not known, and a replica with a damaged disk does not count towards it.
-std::vector<std::uint64_t> Evidence::power_losses(const TopicPartition& partition) const {
-  const auto story = stories_.find(partition);
-  const std::size_t intact = has_internal_prefix(partition.topic) ? 1 : min_isr_ - std::min(min_isr_, damaged_.size());
-  return total_power_losses(story == stories_.end() || dropped_ > 0 ? nullptr : &story->second, faults_, intact);
-}
-
-bool Evidence::unclean_election(const PartitionStory& story) const {
-  if (story.unclean) return true;
-  for (std::size_t i = 1; i < story.reigns.size(); ++i) {
-    const Reign& reign = story.reigns[i];
-    const IsrState* last = nullptr;
-    for (const IsrState& state : story.isr)
-      if (state.epoch < reign.epoch) last = &state;
-    if (last != nullptr && !last->isr.contains(reign.leader)) return true;
-  }
-  return false;
-}
-
-std::uint64_t Evidence::leader_moved_ns(const TopicPartition& partition) const {
-  constexpr std::uint64_t kNever = std::numeric_limits<std::uint64_t>::max();
-  const bool troubled = acted() > 0 || anything_possible_;
-  const auto story = stories_.find(partition);
-  if (story == stories_.end() || story->second.reigns.empty() || dropped_ > 0) return troubled ? 0 : kNever;
-  std::uint64_t moved = kNever;
-  for (const Reign& reign : story->second.reigns)
-    if (reign.leader != story->second.reigns.front().leader) moved = std::min(moved, reign.not_before_ns);
-  return moved;
-}
-
-std::map<NodeId, LeaderEpoch> Evidence::first_led(const TopicPartition& partition) const {
-  std::map<NodeId, LeaderEpoch> first;
-  const auto story = stories_.find(partition);
-  if (story == stories_.end() || dropped_ > 0) return first;
-  for (const Reign& reign : story->second.reigns)
-    first.emplace(reign.leader, reign.epoch);  // by epoch: the first stays
-  return first;
+bool Evidence::are_all_brokers(const std::set<std::int32_t>& nodes) const {
+  return !brokers_.empty() && std::ranges::includes(nodes, brokers_);
 }
 
 std::vector<Removal> Evidence::removals(const TopicPartition& partition) const {
   const auto [first, last] = std::ranges::equal_range(removals_, partition, {}, &Removal::at);
   return {first, last};
-}
-
-Facts Evidence::facts(const TopicPartition& partition) const {
-  const auto yes = [](bool is) { return is ? "yes" : "no"; };
-  const bool troubled = acted() > 0 || anything_possible_;
-  bool moved = troubled;
-  bool changed = moved;
-  bool unclean = unclean_permitted_ && moved;  // without a trace an election may have been unclean
-  if (const auto story = stories_.find(partition); story != stories_.end() && !story->second.reigns.empty()) {
-    moved = false;
-    changed = false;
-    const auto& reigns = story->second.reigns;
-    for (std::size_t i = 1; i < reigns.size(); ++i) {
-      if (reigns[i].from_ns < t0_ns_) continue;
-      moved = true;
-      changed = changed || reigns[i].leader != reigns[i - 1].leader;
-    }
-    unclean = unclean_permitted_ && unclean_election(story->second);
-    if (dropped_ > 0 && troubled) moved = changed = true;
-  }
-  Facts facts = settings_;
-  facts["fault_acted"] = yes(troubled);
-  facts["leader_moved"] = yes(moved);
-  facts["leader_changed"] = yes(changed);
-  facts["unclean_election"] = yes(unclean);
-  facts["power_cut"] = yes(lost_power_);
-  facts["safe_set_lost_power"] = yes(!power_losses(partition).empty());
-  facts["storage_damaged"] = yes(!damaged_.empty());
-  // A committed record is on at least min.insync.replicas disks, however far the ISR shrinks afterwards.
-  const std::size_t unreliable = (facts.at("durability") == "fsync" ? damaged_ : with_stopped(damaged_, faults_)).size();
-  const bool copy_is_left = facts.at("acks") == "all" && !has_internal_prefix(partition.topic) && unreliable < min_isr_;
-  facts["safe_set_damaged"] = yes(!copy_is_left && whole_isr_within(partition, damaged_));
-  return facts;
 }
 
 }  // namespace ordeal::checker

@@ -1,7 +1,4 @@
-// What happened to the cluster, told from fault events and broker traces: the facts the promise matrix asks for.
-//
-// Doubt goes to the accused: where the traces do not show that a leader stayed or a replica kept its power, the facts
-// say it did not, so that a promise is only ever withheld, never invented.
+// What happened to the cluster, according to the fault events and the traces.
 #pragma once
 
 #include <cstdint>
@@ -24,11 +21,13 @@ struct FaultSpan {
   std::set<std::int32_t> nodes;  // the targets that are brokers
   std::string planned, resolved, evidence;
   std::string status = "planned";  // planned, acted, missed, superseded, failed
+  bool invoked = false;
   bool verified = false;           // its begin was proved
   bool took_hold = false;          // something happened to the cluster, even if not where the plan wanted it
   std::uint64_t begin_ns = 0;
   std::uint64_t heal_ns = 0;  // 0: never healed
   std::uint64_t converged_ns = 0;
+  std::uint64_t last_event_ns = 0;  // apart from its convergence
   bool acted() const { return took_hold; }
   // Whether it counts for min_faults and required faults: on target, begin and heal proved.
   bool counts() const { return status == "acted"; }
@@ -57,7 +56,9 @@ struct IsrState {
 struct PartitionStory {
   std::vector<Reign> reigns;  // by epoch; where two nodes claim one epoch the first claim stands
   std::vector<IsrState> isr;  // by (epoch, partition epoch)
-  bool unclean = false;       // a leader says that its election was; ISRs need not show it, as some never came to act
+  std::set<LeaderEpoch> unclean;  // as their leaders report; the ISRs need not show it, because some never took effect
+  std::map<NodeId, std::map<LeaderEpoch, std::uint64_t>> roles;  // when each replica took its role in each epoch
+  bool has_gaps = false;  // a watcher missed a leader epoch
 };
 std::map<TopicPartition, PartitionStory> partition_stories(const std::vector<TraceEvent>& traces);
 
@@ -65,27 +66,37 @@ std::string scalar(const nlohmann::json& value);              // a string withou
 std::set<std::int32_t> parse_nodes(const std::string& list);  // "1,2,3"
 std::int32_t node_named(const std::string& target);           // "n2", "2", "node-2", "10.77.0.12" -> 2; -1 if none
 
+struct DeposedLeader {
+  NodeId node = kNoNode;
+  LeaderEpoch first_epoch = kNoEpoch, epoch = kNoEpoch;  // it led in all of these
+  std::uint64_t from_ns = 0, to_ns = 0;                  // while it may have served beside a successor
+  bool overlaps(std::uint64_t from, std::uint64_t to) const { return from_ns <= to && from <= to_ns; }
+};
+
+inline constexpr const char* kOffsetsTopic = "__consumer_offsets";
+inline constexpr const char* kTransactionsTopic = "__transaction_state";
+inline constexpr const char* kShareStateTopic = "__share_group_state";  // Apache Kafka's
+inline constexpr std::uint64_t kLearnsNs = 10'000'000'000;  // without a fault, a deposed broker knows it by then
 inline constexpr std::uint64_t kSoonestRetryNs = 20'000'000;  // of any client
 
 class Evidence {
  public:
-  // `t0_ns`: when the workload began; leaders before that do not count as changes.
-  Evidence(const Context& context, std::uint64_t t0_ns);
+  explicit Evidence(const Context& context);
 
-  // Setting facts and what happened to this partition.
-  Facts facts(const TopicPartition& partition) const;
+  const PartitionStory& story(const TopicPartition& partition) const;  // empty without a trace
+  bool is_fully_traced(const TopicPartition& partition) const { return !reigns(partition).empty(); }
+  std::vector<TopicPartition> partitions_of(const std::string& topic) const;  // those that a trace names
+  bool are_all_brokers(const std::set<std::int32_t>& nodes) const;
+  bool knows_all_faults() const { return !anything_possible_; }
   const std::vector<FaultSpan>& faults() const { return faults_; }
   std::uint64_t acted() const;    // faults that did something
   std::uint64_t counted() const;  // of these, the ones that count for min_faults
-  // When a second node began to lead the partition: from then on a deposed leader may answer. 0: for all that is known
-  // always; UINT64_MAX: never.
-  std::uint64_t leader_moved_ns(const TopicPartition& partition) const;
-  // The facts for what spans partitions and coordinators: each trouble that any of them had.
-  Facts worst_facts(const std::vector<TopicPartition>& partitions) const;
+  std::vector<DeposedLeader> deposed_leaders(const TopicPartition& partition) const;
   // Times within which a deposed coordinator of this group may have answered clients from the past.
   struct Span {
     std::uint64_t from_ns = 0, to_ns = 0;
     std::uint64_t current_until_ns = 0;  // the deposed broker knows everything that was acknowledged before this time
+    bool observed = false;               // a trace shows the change
   };
   std::vector<Span> coordinator_doubt(const std::string& group, std::int32_t offsets_partitions) const;
   // The same of a deposed leader of that partition.
@@ -97,11 +108,7 @@ class Evidence {
   // Whether a request of that time may have been kept back until after its connection was closed.
   bool requests_held_between(std::uint64_t from_ns, std::uint64_t to_ns) const;
   std::uint64_t last_heal_ns() const;  // 0: no fault acted; UINT64_MAX: one was never healed
-  // By node: the first epoch in which it led. Empty where the traces are missing or have gaps.
-  std::map<NodeId, LeaderEpoch> first_led(const TopicPartition& partition) const;
   std::vector<Removal> removals(const TopicPartition& partition) const;
-  std::vector<std::uint64_t> power_losses(const TopicPartition& partition) const;  // see power_loss.h
-  bool transaction_log_lost_power() const;  // on all in-sync replicas of one of its partitions
   // A log start offset is checkpointed lazily, so a broker that stops after a deletion may serve the records again.
   // Returns when the last deletion ended that an unclean stop follows.
   std::optional<std::uint64_t> last_revertible_deletion_ns() const;
@@ -110,23 +117,16 @@ class Evidence {
   std::uint64_t dropped_trace_events() const { return dropped_; }
 
  private:
-  bool whole_isr_within(const TopicPartition& partition, const std::set<std::int32_t>& nodes) const;
-  std::vector<TopicPartition> coordinator_partitions(const std::string& topic) const;
   static void add_changes(const PartitionStory& story, std::vector<Span>& spans);
   std::vector<Span> widened(std::vector<Span> spans, bool traced, std::span<const FaultSpan> faults) const;
-  bool unclean_election(const PartitionStory& story) const;
+  static std::uint64_t learned_by_ns(Span span, std::span<const FaultSpan> faults);
 
-  Facts settings_;
-  bool unclean_permitted_ = false;
   bool anything_possible_ = false;  // faults may have acted that nobody recorded or proved
-  std::size_t min_isr_ = 1;
-  std::uint64_t t0_ns_ = 0;
+  std::set<std::int32_t> brokers_, self_traced_;
   std::vector<FaultSpan> faults_;
   std::map<TopicPartition, PartitionStory> stories_;
   std::vector<Removal> removals_;
   std::map<TopicPartition, std::int64_t> log_starts_;  // the highest of any replica
-  bool lost_power_ = false;
-  std::set<std::int32_t> damaged_;
   std::uint64_t dropped_ = 0;
 };
 

@@ -7,10 +7,6 @@
 namespace ordeal::checker {
 namespace {
 
-constexpr const char* kOffsetsTopic = "__consumer_offsets";
-constexpr const char* kTransactionsTopic = "__transaction_state";
-constexpr std::uint64_t kLearns = 10'000'000'000;  // a deposed broker that nothing cuts off has heard of it by then
-
 // Kafka's choice: the absolute value of String.hashCode(), modulo the number of partitions. Any partition may be that
 // of a name beyond ASCII, which Java hashes as UTF-16.
 bool may_coordinate(PartitionId partition, const std::string& group, std::int32_t partitions) {
@@ -35,33 +31,11 @@ std::uint64_t earlier_by(std::uint64_t time_ns, std::uint64_t margin_ns) { retur
 
 }  // namespace
 
-// If no trace names the topic, one partition with unknown replicas stands for all.
-std::vector<TopicPartition> Evidence::coordinator_partitions(const std::string& topic) const {
+std::vector<TopicPartition> Evidence::partitions_of(const std::string& topic) const {
   std::vector<TopicPartition> partitions;
   for (const auto& [name, story] : stories_)
     if (name.topic == topic) partitions.push_back(name);
-  if (partitions.empty()) partitions.push_back({topic, 0});
   return partitions;
-}
-
-bool Evidence::transaction_log_lost_power() const {
-  return lost_power_ && std::ranges::any_of(coordinator_partitions(kTransactionsTopic),
-                                            [&](const TopicPartition& partition) { return !power_losses(partition).empty(); });
-}
-
-Facts Evidence::worst_facts(const std::vector<TopicPartition>& partitions) const {
-  Facts worst = settings_;
-  const auto add = [&](const TopicPartition& partition) {
-    for (const auto& [fact, value] : facts(partition)) {
-      std::string& have = worst[fact];
-      if (have.empty() || (have == "no" && value == "yes")) have = value;
-    }
-  };
-  for (const TopicPartition& partition : partitions) add(partition);
-  for (const char* topic : {kOffsetsTopic, kTransactionsTopic}) std::ranges::for_each(coordinator_partitions(topic), add);
-  for (const auto& [name, story] : stories_)
-    if (name.topic == "__share_group_state") add(name);  // Apache Kafka's
-  return worst;
 }
 
 std::vector<Evidence::Span> Evidence::coordinator_doubt(const std::string& group,
@@ -79,15 +53,14 @@ std::vector<Evidence::Span> Evidence::coordinator_doubt(const std::string& group
 }
 
 std::span<const Reign> Evidence::reigns(const TopicPartition& partition) const {
-  const auto story = stories_.find(partition);
-  return story == stories_.end() || dropped_ > 0 ? std::span<const Reign>() : story->second.reigns;
+  const PartitionStory& traced = story(partition);
+  return traced.has_gaps || dropped_ > 0 ? std::span<const Reign>() : traced.reigns;
 }
 
 std::vector<Evidence::Span> Evidence::leader_doubt(const TopicPartition& partition) const {
   std::vector<Span> spans;
-  const bool traced = !reigns(partition).empty();
-  if (traced) add_changes(stories_.at(partition), spans);
-  return widened(std::move(spans), traced, faults_);
+  add_changes(story(partition), spans);
+  return widened(std::move(spans), is_fully_traced(partition), faults_);
 }
 
 void Evidence::add_changes(const PartitionStory& story, std::vector<Span>& spans) {
@@ -95,10 +68,10 @@ void Evidence::add_changes(const PartitionStory& story, std::vector<Span>& spans
   for (std::size_t i = 1; i < story.reigns.size(); ++i) {
     const Reign& deposed = story.reigns[i - 1];
     const Reign& next = story.reigns[i];
-    if (next.leader == deposed.leader) continue;
     // A missing epoch may have had a leader of its own.
+    if (next.leader == deposed.leader && (!story.has_gaps || next.epoch - 1 == deposed.epoch)) continue;
     const Reign& last_known = next.epoch - 1 == deposed.epoch ? next : deposed;
-    spans.push_back({next.not_before_ns, next.from_ns + kLearns, earlier_by(last_known.not_before_ns, kClockError)});
+    spans.push_back({next.not_before_ns, next.from_ns + kLearnsNs, earlier_by(last_known.not_before_ns, kClockError), true});
   }
 }
 
@@ -107,19 +80,17 @@ std::vector<Evidence::Span> Evidence::widened(std::vector<Span> spans, bool trac
   if (!traced || dropped_ > 0)
     for (const FaultSpan& fault : faults)
       if (fault.acted())
-        spans.push_back({fault.begin_ns, fault.begin_ns + kLearns, earlier_by(fault.begin_ns, kLearns)});
+        spans.push_back({fault.begin_ns, fault.begin_ns + kLearnsNs, earlier_by(fault.begin_ns, kLearnsNs)});
   if (anything_possible_) spans.push_back({0, UINT64_MAX});
-  // While a fault lasts a deposed coordinator need not hear of anything.
-  for (Span& span : spans)
-    for (bool grew = true; grew;) {
-      grew = false;
-      for (const FaultSpan& fault : faults) {
-        if (!fault.overlaps(span.from_ns, span.to_ns)) continue;
-        const std::uint64_t until = fault.heal_ns == 0 ? UINT64_MAX : fault.heal_ns + kLearns;
-        if (until > span.to_ns) span.to_ns = until, grew = true;
-      }
-    }
+  for (Span& span : spans) span.to_ns = learned_by_ns(span, faults);
   return spans;
+}
+
+// While a fault lasts, a deposed broker need not learn anything.
+std::uint64_t Evidence::learned_by_ns(Span span, std::span<const FaultSpan> faults) {
+  for (const FaultSpan& fault : faults)  // in the order of their beginning
+    if (fault.overlaps(span.from_ns, span.to_ns)) span.to_ns = std::max(span.to_ns, fault.heal_ns == 0 ? UINT64_MAX : fault.heal_ns + kLearnsNs);
+  return span.to_ns;
 }
 
 bool Evidence::troubled_between(std::uint64_t from_ns, std::uint64_t to_ns) const {

@@ -13,7 +13,7 @@ TEST_CASE("a group is in doubt when the leader of the partition that Kafka choos
     context.faults_known = true;
     context.traces = {testing::leader(0, 1, 1, "1,2,3", "__consumer_offsets", changed),
                       testing::leader(2, 2, 2, "2,3", "__consumer_offsets", changed)};
-    return !Evidence(context, 0).coordinator_doubt(group, 50).empty();
+    return !Evidence(context).coordinator_doubt(group, 50).empty();
   };
   CHECK(in_doubt("g", 3));  // its hash is 103
   CHECK(!in_doubt("g", 4));

@@ -243,10 +243,13 @@ bool Index::may_be_unrecorded(std::uint64_t value) const {
   return false;
 }
 
+std::size_t Index::file_of(const Send& send) const {
+  return static_cast<std::size_t>(std::ranges::upper_bound(first_process, send.process) - first_process.begin()) - 1;
+}
+
 bool Index::sent_once(std::uint64_t value) const {
   const std::uint32_t process = sends[value].process;
-  const auto after = std::ranges::upper_bound(first_process, process);
-  const auto file = static_cast<std::size_t>(after - first_process.begin()) - 1;
+  const std::size_t file = file_of(sends[value]);
   const auto& config = history->files[file].header.config;
   const auto says = config.find("resends.in.doubt");
   if (says == config.end() || says->second != "false") return false;

@@ -88,9 +88,6 @@ struct Partition {
   std::int64_t position = -1;       // the auditor read everything in [log_start, position)
   bool drained = false;             // and that is the proven end
   std::uint64_t audit_began_ns = 0;
-  std::uint64_t leader_moved_ns = UINT64_MAX;  // from here on a deposed leader may answer clients; UINT64_MAX: never
-  std::uint64_t durable_again_ns = UINT64_MAX;  // a loss is allowed because of power failures, but only until this time
-  std::map<NodeId, LeaderEpoch> first_led;     // by node: the first epoch it led in; empty if that is not known
   std::vector<EndAnswer> ends;
   std::vector<history::AuditBatch> batches;  // by base offset
   std::unordered_map<std::uint64_t, std::int64_t> newest_of_key;  // of a compacted log: where each was found last
@@ -145,6 +142,7 @@ struct Index {
   // The client that sent the value says it sends a batch again under another identity only if a broker refused it as out
   // of order, and no broker refused any of that process. Then a second copy is no doing of the client's.
   bool sent_once(std::uint64_t value) const;
+  std::size_t file_of(const Send& send) const;
   const history::Record& record(const RecordRef& ref) const {
     return history->files[ref.file].blocks[ref.block][ref.index];
   }

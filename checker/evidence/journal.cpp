@@ -4,8 +4,6 @@
 #include <algorithm>
 #include <tuple>
 
-#include "checker/evidence/evidence.h"
-
 namespace ordeal::checker {
 
 using history::Function;
@@ -310,25 +308,6 @@ class JournalBuilder {
 };
 
 }  // namespace
-
-void mark_late(const Index& index, const Evidence& evidence, Journal& journal) {
-  const auto leaves_something = [&](const Txn& txn) {
-    const std::uint64_t end = txn.end_ns == 0 ? index.t1_ns : txn.end_ns;
-    const bool slow = txn.end_asked_ns != 0 && end >= txn.end_asked_ns + kSoonestRetryNs;
-    if (slow && evidence.troubled_between(txn.end_asked_ns, end)) return true;
-    return std::ranges::any_of(txn.sends, [&](std::uint64_t value) {
-      const Send& send = index.sends[value];
-      return send.state != Sent::ok &&
-             evidence.troubled_between(send.invoke_ns, send.end_ns == 0 ? index.t1_ns : send.end_ns);
-    });
-  };
-  std::vector<bool> left(journal.txns.size());
-  for (std::size_t t = 0; t < journal.txns.size(); ++t) {  // the one before has the lower number
-    Txn& txn = journal.txns[t];
-    if (txn.before != kNone) txn.late_from = left[txn.before] ? txn.before : journal.txns[txn.before].late_from;
-    left[t] = leaves_something(txn);
-  }
-}
 
 Journal build_journal(const Index& index, const Settings& settings) {
   Journal journal;

@@ -40,7 +40,6 @@ struct Txn {
   bool commit_in_doubt = false;     // asked to commit, and nothing proves that it had no effect
   std::uint64_t end_asked_ns = 0;   // when its last commit or abort was asked for; 0: never
   std::uint32_t before = kNone;     // the session's transaction before it
-  std::uint32_t late_from = kNone;  // an earlier one of the session that may have left a request behind (mark_late)
   bool followed = false;            // the session began another one after it
   RecordRef begin, commit, end;
   std::vector<std::uint64_t> sends;     // values
@@ -132,13 +131,9 @@ struct Journal {
     const Fate of = fate[object][slot];
     return of == Fate::plain || of == Fate::committed || !read_committed[file];
   }
+  std::uint32_t number_of(const Txn& txn) const { return static_cast<std::uint32_t>(&txn - txns.data()); }
   std::uint32_t txn_of_value(std::uint64_t value) const { return value < txn_of.size() ? txn_of[value] : kNone; }
 };
-
-// Which transactions may meet a late request of an earlier one of their session: that one's end took so long, under a
-// fault, that it may have been asked for twice, or a send of it was given up.
-class Evidence;
-void mark_late(const Index& index, const Evidence& evidence, Journal& journal);
 
 // `read_committed`: what the trial declares, for files that do not say.
 Journal build_journal(const Index& index, const Settings& settings);

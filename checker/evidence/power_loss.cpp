@@ -78,10 +78,10 @@ std::vector<std::uint64_t> total_power_losses(const PartitionStory* story, std::
   return {losses.begin(), losses.end()};
 }
 
-std::uint64_t power_restored_ns(std::span<const std::uint64_t> losses, std::span<const FaultSpan> faults) {
+std::uint64_t power_restored_ns(std::uint64_t loss_ns, std::span<const FaultSpan> faults) {
   std::uint64_t restored_ns = 0;
   for (const FaultSpan& fault : faults) {
-    if (!is_power_failure(fault) || std::ranges::count(losses, fault.begin_ns) == 0) continue;
+    if (!is_power_failure(fault) || fault.begin_ns != loss_ns) continue;
     restored_ns = std::max(restored_ns, fault.heal_ns == 0 ? UINT64_MAX : fault.heal_ns);
   }
   return restored_ns;

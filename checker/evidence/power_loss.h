@@ -16,7 +16,7 @@ bool is_unclean_stop(const FaultSpan& fault);
 std::vector<std::uint64_t> total_power_losses(const PartitionStory* story, std::span<const FaultSpan> faults,
                                               std::size_t min_isr);
 
-// Returns when the power came back after the last of those losses. They cannot explain the loss of a later write.
-std::uint64_t power_restored_ns(std::span<const std::uint64_t> losses, std::span<const FaultSpan> faults);
+// Returns when the power came back after one of those losses. It cannot explain the loss of a later write.
+std::uint64_t power_restored_ns(std::uint64_t loss_ns, std::span<const FaultSpan> faults);
 
 }  // namespace ordeal::checker

@@ -16,10 +16,6 @@ using ordeal::checker::testing::Script;
 
 namespace {
 
-Facts facts_of(Context context, std::int32_t partition = 0, std::uint64_t t0 = 10) {
-  return Evidence(context, t0).facts({"t", partition});
-}
-
 FaultEvent begin(std::uint64_t t, const std::string& id, const std::string& kind, std::vector<std::string> targets) {
   return fault(t, "fault.begin", id, {{"kind", kind}, {"targets", targets}, {"verified", true}});
 }
@@ -127,59 +123,6 @@ TEST_CASE("node names") {
   CHECK(node_named("leader") == -1);
   CHECK(parse_nodes("1,2, 3") == std::set<std::int32_t>{1, 2, 3});
   CHECK(parse_nodes("") == std::set<std::int32_t>{});
-}
-
-TEST_CASE("evidence: leaders that moved before the workload did not move") {
-  Context context;
-  context.faults = {begin(20, "f1", "proc.kill", {"n1"})};
-  context.traces = {leader(1, 1, 0), leader(5, 2, 1)};
-  CHECK(facts_of(context)["leader_moved"] == "no");
-  CHECK(facts_of(context, 1)["leader_moved"] == "yes");  // no trace of it: doubt goes to the accused
-  context.traces.push_back(leader(30, 2, 2));
-  CHECK(facts_of(context)["leader_moved"] == "yes");
-  CHECK(facts_of(context)["leader_changed"] == "no");
-  context.traces.push_back(leader(40, 3, 3));
-  CHECK(facts_of(context)["leader_changed"] == "yes");
-  context.faults.clear();
-  CHECK(facts_of(context, 1)["leader_moved"] == "no");
-}
-
-TEST_CASE("evidence: unclean elections count only where they are permitted") {
-  Context context;
-  context.traces = {leader(11, 1, 1, "1"), leader(30, 2, 2, "2")};
-  CHECK(facts_of(context)["unclean_election"] == "no");
-  context.settings.unclean = true;
-  CHECK(facts_of(context)["unclean_election"] == "yes");
-  context.traces = {leader(11, 1, 1, "1,2"), leader(30, 2, 2, "2")};
-  CHECK(facts_of(context)["unclean_election"] == "no");
-}
-
-TEST_CASE("evidence: power and disks of the whole in-sync set") {
-  Context context;
-  context.traces = {leader(11, 1, 1, "1,2")};
-  context.faults = {begin(20, "f1", "node.power_cut", {"n1"})};
-  CHECK(facts_of(context)["power_cut"] == "yes");
-  CHECK(facts_of(context)["safe_set_lost_power"] == "no");
-  context.faults.push_back(begin(21, "f2", "node.power_cut", {"n2", "n3"}));
-  CHECK(facts_of(context)["safe_set_lost_power"] == "yes");
-  CHECK(facts_of(context)["storage_damaged"] == "no");
-  context.faults = {begin(20, "f1", "disk.wipe", {"n1"})};
-  CHECK(facts_of(context)["storage_damaged"] == "yes");
-  CHECK(facts_of(context)["safe_set_damaged"] == "no");
-}
-
-TEST_CASE("evidence: a corrupt last replica does not explain a loss while another disk has the committed records") {
-  Context context;
-  context.settings.replication = 3;
-  context.settings.min_isr = 2;
-  context.settings.fsync = true;
-  context.traces = {leader(11, 1, 1, "1,2,3"), leader(30, 1, 2, "1")};
-  context.faults = {begin(20, "f1", "proc.kill", {"n2", "n3"}), begin(40, "f2", "node.rollback", {"n1"})};
-  CHECK(facts_of(context)["safe_set_damaged"] == "no");
-  SUBCASE("one replica suffices to commit") { context.settings.min_isr = 1; }
-  SUBCASE("the others shut down uncleanly without fsync") { context.settings.fsync = false; }
-  SUBCASE("a second disk is corrupt") { context.faults.push_back(begin(50, "f3", "disk.wipe", {"n2"})); }
-  CHECK(facts_of(context)["safe_set_damaged"] == "yes");
 }
 
 TEST_CASE("broker lanes: down, paused, cut, controller") {

@@ -138,7 +138,7 @@ class Scanner {
       if ((seen & kSlotConflict) == 0) {
         seen |= kSlotConflict;
         Finding finding{
-            &kInconsistentOffsets, Cause::matrix, object, r.offset, r.offset, slot & history::kNoValue, value};
+            &kInconsistentOffsets, Symptom::plain, object, r.offset, r.offset, slot & history::kNoValue, value};
         finding.refs[1] = ref;
         findings_.add(finding);
       }
@@ -180,7 +180,7 @@ class Scanner {
   // Once per (property, partition, offset): every further reader sees the same bytes.
   void tell(Prop prop, std::uint16_t object, const Record& r, RecordRef ref) {
     if (!told_.emplace(prop, object, r.offset, r.value()).second) return;
-    Finding finding{prop, Cause::matrix, object, r.offset, -1, r.value(), history::kNoValue};
+    Finding finding{prop, Symptom::plain, object, r.offset, -1, r.value(), history::kNoValue};
     finding.refs[0] = ref;
     findings_.add(finding);
   }
@@ -195,7 +195,7 @@ class Scanner {
       const std::uint16_t object = (*map_)[r.object];
       if (r.offset <= position.last) {
         Finding finding{same_poll ? &kIntNonmonotonicPoll : &kNonmonotonicPoll,
-                        Cause::matrix,
+                        Symptom::plain,
                         object,
                         r.offset,
                         position.last,

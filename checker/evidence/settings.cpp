@@ -39,14 +39,21 @@ Status parse_setting(const std::string& key, const std::string& value, Settings&
     if (!parse_bool(value, out.idempotence)) return bad(key, value);
   } else if (key == "producer.id.expiration.ms") {
     if (!parse_int(value, number) || number < 1) return bad(key, value);
-    constexpr std::int64_t kLongerThanTrials = 3600 * 1000;
-    out.forgets = number < kLongerThanTrials;
+    out.producer_expiry_ms = number;
+  } else if (key == "request.timeout.ms" || key == "record.value.bytes") {
+    if (!parse_int(value, number) || number < 1 || number > INT32_MAX) return bad(key, value);
+    (key == "request.timeout.ms" ? out.request_timeout_ms.emplace() : out.value_size) = number;
+  } else if (key == "lowest.retention.ms" || key == "lowest.retention.bytes") {
+    if (!parse_int(value, number)) return bad(key, value);
+    (key == "lowest.retention.ms" ? out.retention_ms : out.retention_bytes) = number;
   } else if (key == "unclean.leader.election.enable") {
     if (!parse_bool(value, out.unclean)) return bad(key, value);
   } else if (key == "log.retention.acts") {
     if (bool acts = false; !parse_bool(value, acts)) return bad(key, value);  // no check depends on it
   } else if (key == "log.start.fixed") {
-    if (!parse_bool(value, out.start_fixed)) return bad(key, value);
+    bool fixed = false;
+    if (!parse_bool(value, fixed)) return bad(key, value);
+    if (fixed) out.retention_ms = out.retention_bytes = -1;
   } else if (key == "retries" || key == "message.send.max.retries") {
     if (!parse_int(value, number) || number < 0) return bad(key, value);
     out.retries = number > 0;
@@ -98,7 +105,7 @@ Status parse_setting(const std::string& key, const std::string& value, Settings&
   } else if (key == "log.cleanup.policy" || key == "cleanup.policy") {
     out.compaction = value.find("compact") != std::string::npos;
   } else if (key == "record.keys") {
-    out.keys = value == "unique" ? Keys::unique : value == "hot" ? Keys::hot : Keys::unknown;
+    out.keys = value == "unique" ? Keys::unique : value == "hot" ? Keys::hot : value == "none" ? Keys::none : Keys::unknown;
   }
   return {};
 }
@@ -131,6 +138,8 @@ Result<Settings> weakest(const Settings& declared, const std::map<std::string, s
       (out.transaction_version == 0 || own.transaction_version < out.transaction_version))
     out.transaction_version = own.transaction_version;
   out.transaction_timeout_ms = std::max(out.transaction_timeout_ms, own.transaction_timeout_ms);
+  if (!out.request_timeout_ms || own.request_timeout_ms < out.request_timeout_ms) out.request_timeout_ms = own.request_timeout_ms;
+  out.value_size = std::max(out.value_size, own.value_size);
   if (out.delivery == Delivery::none) out.delivery = own.delivery;
   if (out.pipeline_source.empty()) out.pipeline_source = own.pipeline_source;
   if (out.pipeline_group.empty()) out.pipeline_group = own.pipeline_group;

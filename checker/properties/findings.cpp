@@ -3,62 +3,43 @@
 #include <algorithm>
 
 namespace ordeal::checker {
+namespace {
 
-Standing Findings::status_of(const Finding& finding) const {
-  switch (finding.because) {
-    case Cause::client_epoch:
-    case Cause::client_sequence:
-      if (charge_clients_) break;
-      return Standing::allowed;
-    case Cause::stale_answer:
-    case Cause::stale_refusal:
-    case Cause::protocol_v1:
-    case Cause::late_commit:
-    case Cause::deposed_leader:
-    case Cause::unseen_deliveries:
-    case Cause::lowered_limit:
-      return Standing::allowed;
-    case Cause::no_batch_evidence:
-    case Cause::unknown_losses:
-    case Cause::not_drained:
-    case Cause::not_settled:
-    case Cause::no_final_offset:
-      return Standing::unknown;
-    case Cause::after_power_loss:
-      return Standing::violated;
-    case Cause::matrix:
-    case Cause::refused_held:
-    case Cause::crc:
-      break;
-  }
-  return promise_of(finding.prop, finding.object) == Promise::promised ? Standing::violated : Standing::allowed;
+void add_matches(std::map<std::string_view, Findings::Matched>& to, Findings::Matched more) {
+  if (more.example != nullptr) to.try_emplace(more.example->kind->name, more.example, 0).first->second.count += more.count;
 }
 
-void Findings::add(const Finding& finding) {
+}  // namespace
+
+std::uint64_t Findings::Tally::with(Effect effect) const {
+  std::uint64_t count = 0;
+  for (const auto& [kind, matched] : explained) count += matched.example->kind->effect == effect ? matched.count : 0;
+  return count;
+}
+
+const Allowance* Findings::add(Finding finding) {
+  const Standing standing = explain_(finding);
+  const Allowance* allowance = finding.allowance;
+  if (standing == Standing::held) return allowance;
   Tally& tally = of(finding.prop);
-  if (finding.because == Cause::client_epoch || finding.because == Cause::client_sequence) {
+  if (allowance != nullptr && allowance->observed && allowance->kind->effect == Effect::client) {
     ++tally.client;
     tally.client_objects.insert(finding.object);
     tally.client_value = std::min(tally.client_value, finding.value);
   }
-  switch (status_of(finding)) {
-    case Standing::violated:
-      ++tally.violated;
-      if (tally.kept_violated.size() < keep_) tally.kept_violated.push_back(finding);
-      return;
-    case Standing::allowed:
-      ++tally.allowed;
-      if (finding.prop == &kLostWrite) tally.lost.emplace_back(finding.object, finding.to_ns);
-      tally.stale += finding.because == Cause::stale_answer || finding.because == Cause::stale_refusal ? 1 : 0;
-      tally.version += finding.because == Cause::protocol_v1 ? 1 : 0;
-      if (tally.kept_allowed.size() < keep_) tally.kept_allowed.push_back(finding);
-      return;
-    case Standing::unknown:
-      ++tally.unknown;
-      return;
-    case Standing::held:
-      return;
+  if (standing == Standing::violated) {
+    ++tally.violated;
+    if (tally.kept_violated.size() < keep_) tally.kept_violated.push_back(finding);
+  } else if (standing == Standing::allowed) {
+    ++tally.allowed;
+    if (finding.prop == &kLostWrite) tally.lost.emplace_back(finding.object, finding.to_ns);
+    add_matches(tally.explained, {allowance, 1});
+    if (tally.kept_allowed.size() < keep_) tally.kept_allowed.push_back(finding);
+  } else {
+    ++tally.unknown;
+    if (finding.symptom != Symptom::unproven) add_matches(tally.undecided, {allowance, 1});
   }
+  return allowance;
 }
 
 void Findings::merge(Findings&& other) {
@@ -70,8 +51,8 @@ void Findings::merge(Findings&& other) {
     to.client += from.client;
     to.client_objects.insert(from.client_objects.begin(), from.client_objects.end());
     to.client_value = std::min(to.client_value, from.client_value);
-    to.stale += from.stale;
-    to.version += from.version;
+    for (const auto& [kind, matched] : from.explained) add_matches(to.explained, matched);
+    for (const auto& [kind, matched] : from.undecided) add_matches(to.undecided, matched);
     to.looked += from.looked;
     to.lost.insert(to.lost.end(), from.lost.begin(), from.lost.end());
     for (const Finding& finding : from.kept_violated)

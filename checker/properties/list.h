@@ -39,7 +39,7 @@ struct PropertyKind {
 
   // The cross-check: whether these few operations alone violate the property, by its definition.
   bool (*breaks)(const Ops&) = nullptr;
-  bool (*breaks_if_stale)(const Ops&) = nullptr;                      // replaces `breaks` for Cause::stale_answer
+  bool (*breaks_if_stale)(const Ops&) = nullptr;                      // replaces `breaks` for Symptom::outdated
   bool (*without_witness)(const Finding&, const Journal&) = nullptr;  // batches or a missing operation prove it
   void (*explain)(Story&, const Finding&) = nullptr;
 

@@ -59,6 +59,7 @@ Result<Promises> Promises::parse(std::string_view json) {
                                   need.at("because").get<std::string>()});
       for (const auto& [fact, value] : set.at("assume").items()) next.assume[fact] = value.get<std::string>();
       next.properties = set.at("properties").get<std::vector<std::string>>();
+      next.implies = set.value("implies", std::vector<std::string>());
       next.charges_clients = set.value("charges_clients", false);
       for (const std::string& property : next.properties)
         if (find_property(property) == nullptr) throw std::runtime_error("set " + name + " names the unknown property " + property);
@@ -93,6 +94,10 @@ bool Promises::charges_clients(std::string_view set) const {
 bool Promises::names(std::string_view set, Prop property) const {
   const auto named = sets_.find(std::string(set));
   return named != sets_.end() && std::ranges::count(named->second.properties, property->name) > 0;
+}
+
+bool Promises::demands(std::string_view set, Prop property) const {
+  return names(set, property) || std::ranges::count(sets_.at(std::string(set)).implies, property->name) > 0;
 }
 
 Judgement Promises::judge(Prop property, const Facts& facts, std::string_view set) const {
@@ -152,15 +157,12 @@ Facts setting_facts(const Settings& settings) {
                    : settings.acks == Acks::leader ? "1"
                                                    : "0"},
           {"idempotence", on(settings.idempotence)},
-          {"producers", settings.forgets ? "forgotten" : "kept"},
           {"retries", on(settings.retries)},
           {"in_flight", settings.one_in_flight ? "one" : "many"},
-          {"durability", settings.fsync ? "fsync" : "page_cache"},
           {"isolation", settings.read_committed ? "read_committed" : "read_uncommitted"},
           {"consumer", settings.subscribe ? "subscribe" : "assign"},
           {"reset", settings.reset_latest ? "latest" : "earliest"},
           {"compaction", !settings.compaction ? "no" : settings.keys == Keys::unknown ? "yes" : "keyed"},
-          {"transaction_protocol", settings.transaction_version >= 2 ? "2" : "1"},
           {"delivery", delivery_name(settings.delivery)},
           {"unclean", on(settings.unclean)}};
 }

@@ -1,4 +1,4 @@
-// The promise matrix: which property a configuration still promises after what happened. The rules are data
+// The promise matrix: which property a configuration guarantees. The rules are data
 // (promises.json, embedded); this only looks them up. Facts are strings so that a rule, a test and the documentation
 // say the same words.
 #pragma once
@@ -12,7 +12,7 @@
 
 namespace ordeal::checker {
 
-// fact name -> value, e.g. {"acks","all"}, {"leader_moved","yes"}. A fact that is missing matches no condition.
+// fact name -> value, e.g. {"acks","all"}, {"retries","on"}. A fact that is missing matches no condition.
 using Facts = std::map<std::string, std::string, std::less<>>;
 
 struct Judgement {
@@ -41,6 +41,7 @@ class Promises {
   std::vector<Weakness> weaknesses(std::string_view set, const Facts& facts) const;
   bool has_set(std::string_view set) const { return sets_.contains(std::string(set)); }
   bool names(std::string_view set, Prop property) const;  // whether choosing the set asks for this property
+  bool demands(std::string_view set, Prop property) const;  // it names or implies it, so that no allowance waives it
   bool charges_clients(std::string_view set) const;  // whether what a client did wrong breaks a promise of this set
 
  private:
@@ -52,7 +53,7 @@ class Promises {
   struct Set {
     std::vector<Weakness> requires_;
     Facts assume;
-    std::vector<std::string> properties;
+    std::vector<std::string> properties, implies;
     bool charges_clients = false;
   };
   std::map<std::string, std::vector<std::string>> facts_;

@@ -1,4 +1,4 @@
-// One test a cell of the matrix: what each configuration promises after each kind of trouble. The tables below are
+// One test a cell of the matrix: what each configuration promises. The tables below are
 // written from the documentation, not from promises.json.
 #include "checker/properties/promises.h"
 
@@ -17,9 +17,7 @@ constexpr Promise N = Promise::not_judged;
 
 Facts calm() {
   Facts facts = setting_facts(Settings{});
-  for (const char* fact : {"fault_acted", "leader_moved", "leader_changed", "unclean_election", "power_cut",
-                           "safe_set_lost_power", "storage_damaged", "safe_set_damaged", "group_offsets"})
-    facts[fact] = "no";
+  facts["group_offsets"] = "no";
   return facts;
 }
 
@@ -31,17 +29,6 @@ Promise judge(std::string_view property, const Facts& changes, std::string_view 
   return judgement.promise;
 }
 
-struct Cell {
-  Facts facts;
-  Promise none, leader, all;  // acks
-};
-
-const Facts kFault{{"fault_acted", "yes"}};
-Facts with(Facts more) {
-  more["fault_acted"] = "yes";
-  return more;
-}
-
 }  // namespace
 
 TEST_CASE("the matrix parses, and has the rules that each property names") {
@@ -50,32 +37,9 @@ TEST_CASE("the matrix parses, and has the rules that each property names") {
 }
 
 TEST_CASE("produce: no acknowledged record is lost") {
-  const std::vector<Cell> cells{
-      {{}, A, P, P},                               // no fault that acted; acks=0 hears of no lost connection
-      {kFault, A, P, P},                           // faults, but this leader stayed
-      {with({{"leader_moved", "yes"}}), A, A, P},  // kill, pause, partition, restart; clean
-      {with({{"leader_moved", "yes"}, {"leader_changed", "yes"}}), A, A, P},
-      {with({{"power_cut", "yes"}, {"durability", "page_cache"}}), A, A, P},
-      {with({{"power_cut", "yes"}, {"durability", "page_cache"}, {"safe_set_lost_power", "yes"}}), A, A, A},
-      {with({{"power_cut", "yes"}, {"durability", "fsync"}, {"leader_moved", "yes"}}), A, P,
-       P},  // it came back as leader
-      {with({{"power_cut", "yes"}, {"durability", "fsync"}, {"leader_moved", "yes"}, {"leader_changed", "yes"}}), A, A,
-       P},
-      {with({{"power_cut", "yes"}, {"durability", "fsync"}, {"safe_set_lost_power", "yes"}}), A, P, P},
-      {with({{"unclean_election", "yes"}}), A, A, A},
-      {with({{"storage_damaged", "yes"}}), A, A, P},
-      {with({{"storage_damaged", "yes"}, {"safe_set_damaged", "yes"}}), A, A, A},
-  };
-  for (std::size_t i = 0; i < cells.size(); ++i) {
-    CAPTURE(i);
-    for (const auto& [acks, expected] :
-         {std::pair("0", cells[i].none), std::pair("1", cells[i].leader), std::pair("all", cells[i].all)}) {
-      CAPTURE(acks);
-      Facts facts = cells[i].facts;
-      facts["acks"] = acks;
-      CHECK(judge("lost-write", facts) == expected);
-    }
-  }
+  CHECK(judge("lost-write", {{"acks", "0"}}) == A);
+  CHECK(judge("lost-write", {{"acks", "1"}}) == P);
+  CHECK(judge("lost-write", {{"acks", "all"}}) == P);
   CHECK(judge("lost-write", {{"compaction", "yes"}}) == N);
   CHECK(judge("unseen", {{"acks", "all"}}) == P);
   CHECK(judge("unseen", {{"acks", "1"}}) == P);
@@ -88,12 +52,7 @@ TEST_CASE("produce: no acknowledged record is lost") {
 TEST_CASE("produce: what is below the high watermark stays, whatever acks say") {
   for (const char* property : {"vanished-read", "inconsistent-offsets"}) {
     for (const char* acks : {"0", "1", "all"}) {
-      CHECK(judge(property, with({{"acks", acks}, {"leader_moved", "yes"}})) == P);
-      CHECK(judge(property, with({{"acks", acks}, {"unclean_election", "yes"}})) == A);
-      CHECK(judge(property, with({{"acks", acks}, {"safe_set_lost_power", "yes"}, {"durability", "page_cache"}})) == A);
-      CHECK(judge(property, with({{"acks", acks}, {"safe_set_lost_power", "yes"}, {"durability", "fsync"}})) == P);
-      CHECK(judge(property, with({{"acks", acks}, {"safe_set_damaged", "yes"}})) == A);
-      CHECK(judge(property, with({{"acks", acks}, {"storage_damaged", "yes"}})) == P);
+      CHECK(judge(property, {{"acks", acks}}) == P);
       CHECK(judge(property, {{"acks", acks}, {"compaction", "yes"}}) == N);
       CHECK(judge(property, {{"acks", acks}, {"compaction", "keyed"}}) == P);
     }
@@ -113,30 +72,14 @@ TEST_CASE("produce: duplicates and order") {
         CHECK(judge("int-nonmonotonic-send", facts) == (order ? P : A));
         CHECK(judge("broken-sequence", facts) == (on ? P : N));
       }
-  const Facts forgotten{{"producers", "forgotten"}, {"idempotence", "on"}, {"in_flight", "many"}};
-  for (const char* property : {"duplicate", "int-nonmonotonic-send", "nonmonotonic-send", "broken-sequence"})
-    CHECK(judge(property, forgotten) == A);
-  CHECK(judge("nonmonotonic-send", {{"producers", "forgotten"}, {"in_flight", "one"}}) == P);
-  for (const char* cut : {"unclean_election", "safe_set_lost_power", "safe_set_damaged"}) {
-    CHECK(judge("int-nonmonotonic-send", {{cut, "yes"}}) == A);
-    CHECK(judge("int-nonmonotonic-send", {{cut, "yes"}, {"in_flight", "one"}}) == P);
-  }
-  CHECK(judge("int-nonmonotonic-send", {{"safe_set_lost_power", "yes"}, {"durability", "fsync"}}) == P);
-  CHECK(judge("broken-sequence", {{"unclean_election", "yes"}}) == A);
   for (const char* compaction : {"keyed", "yes"}) CHECK(judge("broken-sequence", {{"compaction", compaction}}) == N);
-  CHECK(judge("broken-sequence", {{"safe_set_damaged", "yes"}}) == A);
-  CHECK(judge("broken-sequence", {{"safe_set_lost_power", "yes"}, {"durability", "page_cache"}}) == A);
 }
 
 TEST_CASE("produce: violations in every configuration") {
   for (const char* property : {"aborted-read", "phantom-value", "wrong-partition", "corrupt-value", "read-before-write",
                                "int-nonmonotonic-poll", "log-epoch-order"}) {
     CHECK(judge(property, {}) == P);
-    CHECK(judge(property, with({{"acks", "0"},
-                                {"unclean_election", "yes"},
-                                {"safe_set_damaged", "yes"},
-                                {"idempotence", "off"},
-                                {"consumer", "subscribe"}})) == P);
+    CHECK(judge(property, {{"acks", "0"}, {"idempotence", "off"}, {"consumer", "subscribe"}}) == P);
   }
 }
 
@@ -144,13 +87,6 @@ TEST_CASE("produce: real-time order and the end offset") {
   CHECK(judge("real-time-order", {{"acks", "all"}}) == P);
   CHECK(judge("real-time-order", {{"acks", "1"}}) == N);
   CHECK(judge("real-time-order", {{"acks", "0"}}) == N);
-  for (const char* property : {"real-time-order", "end-offset-regression"}) {
-    CHECK(judge(property, with({{"leader_moved", "yes"}, {"leader_changed", "yes"}})) == P);
-    CHECK(judge(property, with({{"unclean_election", "yes"}})) == A);
-    CHECK(judge(property, with({{"safe_set_lost_power", "yes"}, {"durability", "page_cache"}})) == A);
-    CHECK(judge(property, with({{"safe_set_lost_power", "yes"}, {"durability", "fsync"}})) == P);
-    CHECK(judge(property, with({{"safe_set_damaged", "yes"}})) == A);
-  }
   CHECK(judge("end-offset-regression", {{"acks", "1"}}) == P);
 }
 
@@ -168,56 +104,21 @@ TEST_CASE("consume: assigned and subscribed") {
   CHECK(judge("poll-skip", recorded) == P);
   CHECK(judge("nonmonotonic-poll", recorded) == P);
   CHECK(judge("poll-skip", {{"consumer", "subscribe"}, {"group_offsets", "yes"}, {"reset", "latest"}}) == N);
-  for (const char* property : {"poll-skip", "nonmonotonic-poll"}) {
-    const auto lost = [&](const char* fact, const char* durability, const char* consumer) {
-      return judge(property, with({{"consumer", consumer}, {"group_offsets", "yes"}, {fact, "yes"}, {"durability", durability}}));
-    };
-    for (const char* fact : {"unclean_election", "safe_set_damaged", "safe_set_lost_power"})
-      CHECK(lost(fact, "page_cache", "subscribe") == A);
-    CHECK(lost("safe_set_lost_power", "fsync", "subscribe") == P);
-    CHECK(lost("unclean_election", "page_cache", "assign") == P);
-  }
 }
 
-namespace {
-// Promised, unless the logs that hold it were lost in a way that the settings permit.
-void check_kept(const char* property, const Facts& under) {
-  CAPTURE(property);
-  const auto and_also = [&](Facts more) {
-    more.insert(under.begin(), under.end());
-    return with(std::move(more));
-  };
-  CHECK(judge(property, under) == P);
-  CHECK(judge(property, and_also({{"leader_moved", "yes"}, {"leader_changed", "yes"}})) == P);
-  CHECK(judge(property, and_also({{"unclean_election", "yes"}})) == A);
-  CHECK(judge(property, and_also({{"safe_set_lost_power", "yes"}, {"durability", "page_cache"}})) == A);
-  CHECK(judge(property, and_also({{"safe_set_lost_power", "yes"}, {"durability", "fsync"}})) == P);
-  CHECK(judge(property, and_also({{"storage_damaged", "yes"}})) == P);
-  CHECK(judge(property, and_also({{"safe_set_damaged", "yes"}})) == A);
-}
-}  // namespace
-
-TEST_CASE("transactions: all or nothing with both protocol versions") {
+TEST_CASE("transactions: all or nothing") {
   for (const char* property :
-       {"aborted-transaction-read", "intermediate-read", "lost-commit", "torn-transaction", "fused-transactions"})
-    for (const char* version : {"1", "2"}) {
-      check_kept(property, {{"transaction_protocol", version}});
-      CHECK(judge(property, {{"transaction_protocol", version}, {"compaction", "yes"}}) == N);
-      CHECK(judge(property, {{"transaction_protocol", version}, {"compaction", "keyed"}}) == P);
-    }
-  const auto because = [](const char* version) {
-    Facts facts = calm();
-    facts["transaction_protocol"] = version;
-    return Promises::standard().judge(&kTornTransaction, facts).because;
-  };
-  CHECK(because("1").find("KAFKA-17754") != std::string::npos);
-  CHECK(because("2").find("KAFKA-17754") == std::string::npos);
-  for (const char* version : {"1", "2"}) check_kept("hanging-transaction", {{"transaction_protocol", version}});
+       {"aborted-transaction-read", "intermediate-read", "lost-commit", "torn-transaction", "fused-transactions"}) {
+    CHECK(judge(property, {}) == P);
+    CHECK(judge(property, {{"compaction", "yes"}}) == N);
+    CHECK(judge(property, {{"compaction", "keyed"}}) == P);
+  }
+  CHECK(judge("hanging-transaction", {}) == P);
 }
 
 TEST_CASE("groups and fencing: what coordinators acknowledge") {
   for (const char* property : {"zombie-write", "double-ownership", "fenced-commit", "committed-offset-regression"})
-    check_kept(property, {});
+    CHECK(judge(property, {}) == P);
 }
 
 TEST_CASE("delivery: what each order of commit and output promises") {
@@ -234,19 +135,13 @@ TEST_CASE("delivery: what each order of commit and output promises") {
     CHECK(judge("output-without-commit", facts) == row.one_of_two);
     CHECK(judge("commit-without-output", facts) == row.one_of_two);
   }
-  for (const char* property :
-       {"input-skipped", "input-processed-twice", "output-without-commit", "commit-without-output"})
-    check_kept(property, {{"delivery", "exactly_once"}});
   CHECK(judge("input-skipped", {{"delivery", "at_least_once"}, {"acks", "1"}}) == A);
   CHECK(judge("input-skipped", {{"delivery", "at_least_once"}, {"reset", "latest"}}) == N);
   CHECK(judge("input-skipped", {{"delivery", "exactly_once"}, {"compaction", "yes"}}) == N);
 }
 
 TEST_CASE("a named set takes the excuses of weak settings away, and names the settings that are too weak") {
-  CHECK(judge("lost-write", with({{"acks", "1"}, {"leader_moved", "yes"}})) == A);
-  CHECK(judge("lost-write", with({{"acks", "1"}, {"leader_moved", "yes"}}), "durable") == P);
-  CHECK(judge("lost-write", with({{"unclean_election", "yes"}}), "durable") == P);
-  CHECK(judge("lost-write", with({{"safe_set_damaged", "yes"}}), "durable") == A);  // no setting helps against that
+  CHECK(judge("lost-write", {{"acks", "0"}}, "durable") == P);
   CHECK(judge("duplicate", {{"idempotence", "off"}}, "durable") == A);              // not in that set
   CHECK(judge("duplicate", {{"idempotence", "off"}}, "idempotent") == P);
   CHECK(judge("real-time-order", {{"acks", "1"}}, "ordered") == P);
@@ -263,12 +158,11 @@ TEST_CASE("a named set takes the excuses of weak settings away, and names the se
 
 TEST_CASE("a guarantee that only the set requires is not explained by settings that the run lacks") {
   Settings weak;
-  weak.acks = Acks::leader;
+  weak.acks = Acks::none;
   Facts facts = setting_facts(weak);
-  facts["leader_moved"] = "yes";
   CHECK(Promises::standard().judge(&kLostWrite, facts, "durable").because == "the guarantee set \"durable\" requires it");
   facts["acks"] = "all";
-  CHECK(Promises::standard().judge(&kLostWrite, facts, "durable").because == "acks=all and clean elections");
+  CHECK(Promises::standard().judge(&kLostWrite, facts, "durable").because.starts_with("with acks=all"));
 }
 
 TEST_CASE("every property is said in one sentence") {

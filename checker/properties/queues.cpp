@@ -104,14 +104,6 @@ void explain(Story& explanation, const Finding& finding) {
   explanation.send_line(finding.value);
   for (const Operation& op : explanation.operations())
     if (std::string line = sentence(op); !line.empty()) explanation.step(op.time_ns, std::move(line));
-  if (finding.because == Cause::deposed_leader)
-    explanation.line("a deposed leader may have delivered the record, which Kafka allows");
-  if (finding.because == Cause::lowered_limit)
-    explanation.line(
-        "allowed: a record that is waiting when the limit is lowered to its delivery count is delivered once more");
-  if (finding.because == Cause::unseen_deliveries)
-    explanation.line(
-        "allowed: fetches whose responses reached no consumer may have used up the record's delivery attempts");
 }
 
 void explain_redelivery(Story& explanation, const Finding& finding) {

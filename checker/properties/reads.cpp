@@ -58,9 +58,6 @@ void explain_end_offset_regression(Story& explanation, const Finding& finding) {
     explanation.seen_lines(finding.value, 1);
   }
   explanation.ref_lines();
-  if (finding.because == Cause::stale_answer)
-    explanation.line(
-        "the response came from an older or unknown leader epoch, so it is a stale read, which Kafka allows");
 }
 
 void check_all_polls(Scope& scope) {

@@ -21,7 +21,7 @@ const Operation* find(const std::vector<Operation>& ops, Function function, Type
 
 // Takes operations away while the rest still breaks the property. Empty if not even all of them do.
 Ops smallest(const Finding& finding, Ops ops) {
-  const bool stale = finding.because == Cause::stale_answer && finding.prop->breaks_if_stale != nullptr;
+  const bool stale = finding.symptom == Symptom::outdated && finding.prop->breaks_if_stale != nullptr;
   const auto breaks = stale ? finding.prop->breaks_if_stale : finding.prop->breaks;
   if (breaks == nullptr || !breaks(ops)) return {};
   for (std::size_t at = ops.size(); at-- > 0;) {

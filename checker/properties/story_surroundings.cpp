@@ -17,14 +17,6 @@ void Story::surroundings() {
 }
 
 void Story::window() {
-  if (finding_.because == Cause::protocol_v1)
-    line(
-        "under transaction version 1, a late request from an earlier transaction with the same producer epoch can "
-        "cause this on any Kafka cluster (KAFKA-17754); version 2 uses a new epoch for each transaction");
-  if (finding_.because == Cause::late_commit)
-    line("a commit request that the client had given up may have arrived after newer ones, which Kafka cannot detect");
-  if (finding_.because == Cause::stale_answer && finding_.prop->needs != nullptr)
-    line("a deposed coordinator may have returned a stale offset, which Kafka allows");
   out_.from_ns = finding_.from_ns;
   out_.to_ns = finding_.to_ns;
   for (const Operation& op : out_.operations) {
@@ -46,7 +38,7 @@ void Story::window() {
 // Which requests that a fault had kept back came in that time, after the client in question had given them up. Files
 // of a client begin with its host's name.
 void Story::late_messages() {
-  if (finding_.because != Cause::protocol_v1) return;
+  if (finding_.allowance == nullptr || (finding_.allowance->kind != &kLateEndTxn && finding_.allowance->kind != &kLateWrite)) return;
   const auto sender = std::ranges::find(out_.operations, Function::send, &Operation::function);
   const std::string writer = sender == out_.operations.end() ? "" : sender->writer;
   constexpr std::size_t kMost = 6;

@@ -13,13 +13,7 @@ namespace {
 
 constexpr Area kWritesArea{"Writes", "acknowledged records are in the log, once and in order"};
 
-void check_all_sends(Scope& scope) {
-  const bool coordinator_lost_power = scope.evidence.transaction_log_lost_power();
-  const auto epoch_may_be_reused = [&](std::uint64_t value) {
-    return coordinator_lost_power && scope.journal.txn_of_value(value) != kNone;
-  };
-  check_sends(scope.index, scope.settings.acks, scope.findings, scope.settings.start_fixed, epoch_may_be_reused);
-}
+void check_all_sends(Scope& scope) { check_sends(scope.index, scope.settings.acks, scope.findings); }
 
 // The final read covered everything below `end.offset`. A record past it is missing only if that end is verified.
 bool passed(const Operation& end, const Operation& what) {
@@ -45,10 +39,9 @@ void explain_lost_write(Story& explanation, const Finding& finding) {
   explanation.send_line(finding.value);
   explanation.seen_lines(finding.value, 2);
   explanation.audit_line();
-  if (finding.because == Cause::client_sequence)
+  if (explanation.index().partitions[finding.object].removed(finding.offset))
     explanation.line(
-        "the client gave up on the record at that offset and reused its sequence number for this one, so the broker "
-        "discarded this one as a duplicate");
+        "the offset is below the log start offset, but neither retention nor a request could have deleted it");
   for (const LogRecord& other : explanation.records()) {
     if (other.offset != finding.offset || other.value == finding.value) continue;
     explanation.line(fmt::format("{} contains {}{} ({})", offset_text(finding.offset), value_text(other.value),
@@ -124,14 +117,6 @@ void explain_duplicate(Story& explanation, const Finding& finding) {
   if (finding.other_offset < 0) {
     explanation.title() = fmt::format("value {} was rejected as out of order although {} contains it", finding.value,
                                       explanation.where());
-    if (finding.because == Cause::stale_refusal)
-      explanation.line(
-          "the leader had changed, so a deposed leader may have rejected a batch that its own log lacked, which Kafka "
-          "allows");
-    if (finding.because == Cause::client_sequence)
-      explanation.line(
-          "the batch in the log has a different first or last record: the client gave up on some of its records and "
-          "resent the rest");
     return;
   }
   explanation.title() =
@@ -142,15 +127,9 @@ void explain_duplicate(Story& explanation, const Finding& finding) {
                        (batch.base_offset <= finding.other_offset && finding.other_offset <= batch.last_offset);
     if (holds) explanation.line(batch_text(batch));
   }
-  if (finding.because == Cause::client_epoch)
-    explanation.line("the copies have different producer ids or epochs: the client resent the value in a new session");
-  if (finding.because == Cause::client_sequence)
+  if (finding.symptom == Symptom::rejected)
     explanation.line(
-        "the copies have the same producer epoch but different sequence numbers: the client renumbered the value");
-  if (finding.because == Cause::refused_held)
-    explanation.line(
-        "the client started a new producer epoch because the broker rejected a batch as out of order although the log "
-        "contains it");
+        "the client started a new producer epoch because the broker rejected a batch that the log contains");
 }
 
 bool shows_aborted_read(const Ops& ops) {
@@ -207,10 +186,12 @@ bool shows_corrupt_value(const Ops& ops) {
   return any(ops, [](const Operation& read) { return seen(read) && foreign(read) && is_corrupt(read); });
 }
 
-bool by_checksum(const Finding& finding, const Journal& /*journal*/) { return finding.because == Cause::crc; }
+bool by_checksum(const Finding& finding, const Journal& /*journal*/) {
+  return finding.symptom == Symptom::bad_checksum;
+}
 
 void explain_corrupt_value(Story& explanation, const Finding& finding) {
-  if (finding.because == Cause::crc) {
+  if (finding.symptom == Symptom::bad_checksum) {
     explanation.title() =
         fmt::format("a batch at {} of {} has a wrong checksum", offset_text(finding.offset), explanation.where());
     explanation.batches_at(finding.offset);

@@ -6,7 +6,6 @@
 #include <thread>
 
 #include "broker/base/check.h"
-#include "checker/evidence/power_loss.h"
 #include "checker/evidence/settings.h"
 #include "checker/properties/checks/checks.h"
 #include "checker/properties/checks/checks_groups.h"
@@ -15,40 +14,13 @@
 namespace ordeal::checker {
 namespace {
 
-PromiseBook make_promises(const Index& index, const Evidence& evidence, const std::string& set, std::span<const Prop> properties) {
-  PromiseBook book;
-  for (const Prop prop : properties) book.promise.try_emplace(prop);  // a history may have no partitions
-  const Promises& matrix = Promises::standard();
-  std::vector<TopicPartition> names;
-  for (const Partition& partition : index.partitions) names.push_back(partition.name);
-  // What spans partitions and coordinators suffers from what happened to any of them.
-  Facts worst = index.has_more_than_log ? evidence.worst_facts(names) : Facts{};
-  const auto of_group = [&index](Facts& facts) {
-    facts["group_offsets"] = index.has_gains ? "yes" : "no";
-    if (index.has_gains) facts["consumer"] = "subscribe";  // whatever the readers beside the group do
-  };
-  of_group(worst);
-  for (const Partition& partition : index.partitions) {
-    Facts facts = evidence.facts(partition.name);
-    of_group(facts);
-    for (const Prop prop : properties) {
-      // So do positions that a group gives.
-      const bool given = index.has_gains && (prop == &kPollSkip || prop == &kNonmonotonicPoll);
-      const bool spans = (prop->needs != nullptr || given) && index.has_more_than_log;
-      Judgement judgement = matrix.judge(prop, spans ? worst : facts, set);
-      book.promise[prop].push_back(judgement.promise);
-      book.because[prop].push_back(std::move(judgement.because));
-    }
-  }
-  return book;
-}
-
-std::uint64_t durable_again_ns(const Evidence& evidence, const TopicPartition& partition, const std::string& set) {
-  const auto guaranteed = [&](const Facts& facts) { return Promises::standard().judge(&kLostWrite, facts, set).promise == Promise::promised; };
-  Facts facts = evidence.facts(partition);
-  if (guaranteed(facts)) return UINT64_MAX;
-  facts["safe_set_lost_power"] = "no";
-  return guaranteed(facts) ? power_restored_ns(evidence.power_losses(partition), evidence.faults()) : UINT64_MAX;
+Guarantees guarantees_of(const Index& index, const Context& context, std::span<const Prop> properties) {
+  Facts facts = setting_facts(context.settings);
+  facts["group_offsets"] = index.has_gains ? "yes" : "no";
+  if (index.has_gains) facts["consumer"] = "subscribe";  // whatever the readers beside the group do
+  Guarantees guarantees;
+  for (const Prop prop : properties) guarantees[prop] = Promises::standard().judge(prop, facts, context.promise_set);
+  return guarantees;
 }
 
 // How high the log start offset may have been before a restart lowered it. Where no trace shows how far a deletion went,
@@ -106,6 +78,10 @@ Result<Settings> effective_settings(const history::History& history, const Conte
     if (!weaker) return fail(weaker.error());
     settings = *weaker;
   }
+  if (settings.compaction && settings.keys == Keys::none) {
+    settings.compaction = false;
+    notes.emplace_back("the topic is reported as compacted, but its records have no keys, so compaction explains no loss");
+  }
   return settings;
 }
 
@@ -134,19 +110,15 @@ Result<Verdict> check(const history::History& history, const Context& given, con
   context.settings = *settings;
   auto index = build_index(history);
   if (!index) return fail(index.error());
-  const Evidence evidence(context, index->t0_ns);
-  const PromiseBook book = make_promises(*index, evidence, context.promise_set, options.properties);
-  Findings findings(book.promise, options.max_witnesses, Promises::standard().charges_clients(context.promise_set));
+  const Evidence evidence(context);
+  std::vector<Finding> early;  // explaining them needs the complete index
+  Findings findings(options.max_witnesses, [&](Finding& anomaly) { return early.push_back(anomaly), Standing::held; });
   scan_reads(*index, findings);
   if (context.settings.compaction && context.settings.keys != Keys::unknown)
     find_newest_of_keys(*index, context.settings.keys == Keys::unique);
   place_acks(*index, context.settings.acks, findings);
-  for (Partition& partition : index->partitions) {
-    partition.leader_moved_ns = evidence.leader_moved_ns(partition.name);
-    partition.durable_again_ns = durable_again_ns(evidence, partition.name, context.promise_set);
+  for (Partition& partition : index->partitions)
     partition.highest_start = std::max(partition.log_start, transient_log_start(evidence, *index, partition));
-    partition.first_led = evidence.first_led(partition.name);
-  }
   Journal journal = index->has_more_than_log || context.settings.delivery != Delivery::none
                         ? build_journal(*index, context.settings)
                         : Journal{};
@@ -163,14 +135,21 @@ Result<Verdict> check(const history::History& history, const Context& given, con
     journal.queues = std::move(*queues);
     journal.has_queues = true;
   }
-  mark_late(*index, evidence, journal);
   Verdict begun;
   Scope scope{*index, journal, context.settings, evidence, findings, begun.workers};
+  const Guarantees guarantees = guarantees_of(*index, context, options.properties);
+  Explainer explainer(scope, guarantees, context.promise_set);
+  scope.protects = [&](const Txn& txn, Prop prop) { return explainer.protects(txn, prop); };
+  findings.explain_with([&](Finding& anomaly) { return explainer.explain(anomaly); });
+  for (Finding& anomaly : early) findings.add(std::move(anomaly));
   check_partitions(scope, options);
   for (const auto check : checks_of(options, journal, &PropertyKind::check)) check(scope);
   for (const Prop prop : options.properties)
     if (applies(prop, journal) && prop->unchecked != nullptr) findings.of(prop).unchecked = prop->unchecked(scope);
-  return judge({*index, journal, context, evidence, book, findings, options.properties}, std::move(begun), std::move(notes));
+  begun.allowances = explainer.used();
+  begun.protection = explainer.protection();
+  begun.t0_ns = index->t0_ns;
+  return judge({*index, journal, context, evidence, guarantees, findings, options.properties}, std::move(begun), std::move(notes));
 }
 
 int exit_code(Outcome outcome) {

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "broker/base/result.h"
+#include "checker/allowances/allowance.h"
 #include "checker/properties/list.h"
 #include "workloads/history/history.h"
 
@@ -24,13 +25,12 @@ enum class Acks : std::uint8_t { none, leader, all };
 enum class Delivery : std::uint8_t { none, at_most_once, at_least_once, exactly_once, effectively_once };
 
 // Which key a record has: as its value tells (workloads/history/payload.h), or nobody knows.
-enum class Keys : std::uint8_t { unknown, unique, hot };
+enum class Keys : std::uint8_t { unknown, none, unique, hot };
 
 // What the clients and brokers really ran with. Defaults are Kafka's.
 struct Settings {
   Acks acks = Acks::all;
   bool idempotence = true;
-  bool forgets = false;        // producer.id.expiration.ms: brokers forget producers within the run
   bool retries = true;         // attempts may be repeated
   bool one_in_flight = false;  // max.in.flight.requests.per.connection == 1
   bool fsync = false;          // log.flush.interval.messages == 1
@@ -38,7 +38,6 @@ struct Settings {
   bool read_committed = true;
   bool subscribe = false;     // consumers use groups
   bool reset_latest = false;  // auto.offset.reset=latest
-  bool start_fixed = false;   // it is known that nothing may advance the log start offset
   bool compaction = false;
   Keys keys = Keys::unknown;
   std::int32_t transaction_version = 0;         // 0: nobody said, so the weaker one is assumed
@@ -47,6 +46,10 @@ struct Settings {
   std::int32_t offsets_partitions = 0;          // of __consumer_offsets; 0: not known
   Delivery delivery = Delivery::none;           // pipeline.order
   std::string pipeline_source, pipeline_group;  // pipeline.source (topic), pipeline.group
+  std::int64_t producer_expiry_ms = 86'400'000;
+  std::optional<std::int64_t> request_timeout_ms;             // the shortest of any client
+  std::optional<std::int64_t> retention_ms, retention_bytes;  // the lowest at any time; negative for no limit
+  std::int64_t value_size = 100;                              // the largest of any producer
   std::int32_t min_isr = 1;
   std::int32_t replication = 3;
 };
@@ -184,6 +187,14 @@ struct WorkerShare {
   std::uint64_t repeated = 0;    // outputs of an input that another output had been made of
 };
 
+// Of the acknowledged writes and commits, how many could not have been lost without failing the run.
+struct Protection {
+  struct Share {
+    std::uint64_t covered = 0, total = 0;
+  };
+  Share writes, transactions;
+};
+
 struct Verdict {
   Outcome outcome = Outcome::unknown;
   std::string run_id;
@@ -194,6 +205,9 @@ struct Verdict {
   std::vector<Violation> violations;  // at most a few per property; Property::count has the truth
   Counts counts;
   std::vector<WorkerShare> workers;  // of a pipeline, by worker and generation
+  std::vector<Allowance> allowances;  // those that matched an anomaly
+  Protection protection;
+  std::uint64_t t0_ns = 0;  // when the history begins
 
   const Property* find(std::string_view property) const;  // nullptr if it was not judged at all
 };

@@ -7,10 +7,10 @@
 #include <set>
 #include <vector>
 
+#include "checker/allowances/log_losses.h"
+
 namespace ordeal::checker {
 namespace {
-
-constexpr std::uint64_t kRecordedLate = 200'000'000;
 
 bool has_held(const Verdict& verdict, Prop prop) {
   const Property* found = verdict.find(prop->name);
@@ -55,19 +55,22 @@ std::string library_that_sent(const history::History& history, std::uint64_t val
 
 // What the power failures cost with these settings, or an empty string.
 std::string power_failure_losses(const Judged& of) {
-  if (of.context.settings.fsync) return {};
-  std::map<std::uint16_t, std::vector<std::uint64_t>> by_partition;
+  constexpr std::uint64_t kRecordedLate =
+      200'000'000;  // a client may record an acknowledgement shortly after the failure
+  std::map<std::uint16_t, std::vector<LogLoss>> by_partition;
   std::uint64_t count = 0;
   std::uint64_t window_ns = 0;
   for (const auto& [object, acknowledged_ns] : of.findings.of(&kLostWrite).lost) {
     if (!by_partition.contains(object))
-      by_partition[object] = of.evidence.power_losses(of.index.partitions[object].name);
-    // A client may record an acknowledgement shortly after the failure.
-    const auto failure =
-        std::ranges::lower_bound(by_partition[object], acknowledged_ns - std::min(acknowledged_ns, kRecordedLate));
-    if (failure == by_partition[object].end()) continue;
-    ++count;
-    window_ns = std::max(window_ns, *failure - std::min(*failure, acknowledged_ns));
+      by_partition[object] =
+          log_losses(of.index.partitions[object].name, of.context.settings, of.evidence, of.index.t0_ns);
+    for (const LogLoss& loss : by_partition[object]) {
+      const Allowance& event = loss.allowance;
+      if (event.kind != &kPowerLoss || !event.observed || event.from_ns + kRecordedLate < acknowledged_ns) continue;
+      ++count;
+      window_ns = std::max(window_ns, event.from_ns - std::min(event.from_ns, acknowledged_ns));
+      break;
+    }
   }
   if (count == 0) return {};
   return fmt::format(
@@ -97,6 +100,15 @@ std::string client_anomaly(const Judged& of, Prop prop) {
                      are_inputs ? " (the pipeline reads each copy as a separate input)" : "");
 }
 
+std::string protection_text(const Protection& protection) {
+  const auto percent = [](const Protection::Share& share) { return share.covered * 100 / share.total; };
+  if (protection.writes.total == 0) return {};
+  const std::string text =
+      fmt::format("a loss would have failed this run for {}% of the acknowledged writes", percent(protection.writes));
+  if (protection.transactions.total == 0) return text;
+  return fmt::format("{} and {}% of the committed transactions", text, percent(protection.transactions));
+}
+
 std::string pass_headline(const Judged& of, const Verdict& verdict) {
   const std::string faults = faults_in_words(of.evidence.faults());
   const std::string claim = workload_claim(of, verdict);
@@ -104,7 +116,7 @@ std::string pass_headline(const Judged& of, const Verdict& verdict) {
   // Stale responses and anomalies that a client caused do not indicate weak settings.
   const bool weak_settings = std::ranges::any_of(of.properties, [&](Prop prop) {
     const Findings::Tally& tally = of.findings.of(prop);
-    return tally.allowed > tally.client + tally.stale;
+    return tally.allowed > tally.client + tally.with(Effect::stale);
   });
   std::string text;
   if (const std::string losses = power_failure_losses(of); !losses.empty()) {

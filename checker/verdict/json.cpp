@@ -3,6 +3,7 @@
 
 #include "checker/properties/promises.h"
 #include "checker/verdict/check.h"
+#include "checker/verdict/headline.h"
 
 namespace ordeal::checker {
 namespace {
@@ -120,6 +121,23 @@ Json violation(const Violation& in) {
           {"from_ns", in.from_ns},    {"to_ns", in.to_ns}};
 }
 
+void add_allowances(const Verdict& verdict, Json& out) {
+  Json& list = out["allowances"] = Json::array();
+  for (const Allowance& one : verdict.allowances) {
+    Json row = {{"kind", one.kind->name}, {"cause", one.cause}, {"observed", one.observed}, {"anomalies", one.anomalies},
+                {"bounds", bounds_text(one, verdict.t0_ns)}, {"from_offset", one.from_offset}, {"from_ns", one.from_ns}};
+    if (!one.where.topic.empty()) row.update({{"topic", one.where.topic}, {"partition", one.where.partition}});
+    if (!one.producer.empty()) row["producer"] = one.producer;
+    if (one.to_offset != INT64_MAX) row["to_offset"] = one.to_offset;
+    if (one.to_ns != UINT64_MAX) row["to_ns"] = one.to_ns;
+    if (one.limit > 0) row["limit"] = one.limit;
+    list.push_back(std::move(row));
+  }
+  const auto share = [](const Protection::Share& of) { return Json{{"protected", of.covered}, {"total", of.total}}; };
+  out["protection"] = {{"writes", share(verdict.protection.writes)}, {"transactions", share(verdict.protection.transactions)},
+                       {"sentence", protection_text(verdict.protection)}};
+}
+
 Json area_of(Prop kind) { return kind == nullptr ? Json() : Json{{"title", kind->area->title}, {"says", kind->area->says}}; }
 
 }  // namespace
@@ -166,6 +184,7 @@ Json to_json(const Verdict& verdict) {
                 {"partitions", counts.partitions},
                 {"faults_acted", counts.faults_acted}}}};
   add_more(verdict, out);
+  add_allowances(verdict, out);
   return out;
 }
 

@@ -17,7 +17,6 @@ class Judge {
         journal_(of.journal),
         context_(of.context),
         evidence_(of.evidence),
-        book_(of.book),
         findings_(of.findings),
         properties_(of.properties),
         verdict_(std::move(begun)),
@@ -99,8 +98,8 @@ class Judge {
   // The rule for every property: it has held only if the run could have shown it violated. Empty if it could.
   std::string why_unchecked(const Property& property) const {
     const Findings::Tally& tally = findings_.of(property.kind);
-    // Exceptions to a promise can hide every violation of it, so a reason counts beside allowed occurrences too.
-    const bool excepted = property.status == Standing::allowed && property.promised == Promise::promised;
+    // Allowances can hide every violation, so a reason counts beside allowed anomalies too, unless they show a loss.
+    const bool excepted = property.status == Standing::allowed && property.promised == Promise::promised && tally.with(Effect::loss) == 0;
     const bool undecidable = property.status == Standing::unknown && !property.kind->secondary;
     if (property.status != Standing::held) return excepted || undecidable ? tally.unchecked : std::string();
     if (property.promised == Promise::not_judged) return property.why;
@@ -129,8 +128,8 @@ class Judge {
     property.title = prop->title;
     property.count = tally.total();
     property.violated = tally.violated;
-    property.promised = strongest(prop);
-    property.why = why(prop);
+    property.promised = of_.guarantees.at(prop).promise;
+    property.why = of_.guarantees.at(prop).because;
     property.status = tally.violated > 0  ? Standing::violated
                       : undecided(prop)   ? Standing::unknown
                       : tally.allowed > 0 ? Standing::allowed
@@ -156,26 +155,35 @@ class Judge {
     property.by_client = tally.client;
     if (tally.client > 0)
       property.why += fmt::format("; {} attributed to the client: {}", grouped(tally.client), client_anomaly(of_, prop));
-    if (tally.version > 0)
-      property.why += fmt::format("; {} caused by late requests under transaction version 1, which is allowed", grouped(tally.version));
-    if (tally.unknown > 0 && prop->needs != nullptr && property.checked)
-      property.why += fmt::format("; {} could not be decided from the final read or the final committed offsets", grouped(tally.unknown));
-    if (tally.stale > 0) property.why += fmt::format("; {} from stale responses, which is allowed", grouped(tally.stale));
+    if (property.checked) add_causes(tally, property);
     if (property.status == Standing::violated) failures_.push_back(headline(prop, tally));
     verdict_.properties.push_back(std::move(property));
   }
 
+  static void add_causes(const Findings::Tally& tally, Property& property) {
+    std::uint64_t unproven = tally.unknown;
+    for (const auto& [kind, matched] : tally.explained) {
+      if (matched.example->kind->effect == Effect::loss && property.status == Standing::allowed) property.promised = Promise::allowed;
+      if (matched.example->kind->effect != Effect::client)
+        property.why += fmt::format("; {} allowed as {}, first because {}", grouped(matched.count), kind, matched.example->cause);
+    }
+    for (const auto& [kind, matched] : tally.undecided) {
+      unproven -= matched.count;
+      property.why += fmt::format("; {} could not be decided, because {}", grouped(matched.count), matched.example->cause);
+    }
+    if (unproven > 0 && property.kind->needs != nullptr)
+      property.why += fmt::format("; {} could not be decided from the final read or the final committed offsets", grouped(unproven));
+  }
+
   std::string reason_for(const Finding& finding) const {
-    if (finding.because == Cause::after_power_loss) return "acks=all, and the write was sent after the last power failure of all in-sync replicas";
-    return book_.because.at(finding.prop)[finding.object];
+    if (finding.allowance == nullptr) return of_.guarantees.at(finding.prop).because;
+    return fmt::format("the guarantee set \"{}\" requires it whatever the cause; {}", context_.promise_set, finding.allowance->cause);
   }
 
   bool tell(const StoryTeller& teller, const Finding& finding, Standing status) {
     Violation violation;
-    const std::string because = reason_for(finding);
-    std::string promise;
-    if (status == Standing::violated) promise = "guaranteed: " + because;
-    if (status == Standing::allowed && finding.because == Cause::matrix) promise = "allowed: " + because;
+    const bool explained = status == Standing::allowed && finding.allowance != nullptr;
+    const std::string promise = (status == Standing::violated ? "guaranteed: " : "allowed: ") + (explained ? finding.allowance->cause : reason_for(finding));
     if (!teller.tell(finding, status, promise, violation)) return false;
     verdict_.violations.push_back(std::move(violation));
     return true;
@@ -183,36 +191,9 @@ class Judge {
 
   bool undecided(Prop prop) const {
     const Findings::Tally& tally = findings_.of(prop);
-    if (strongest(prop) != Promise::promised) return false;
+    if (of_.guarantees.at(prop).promise != Promise::promised) return false;
     if (tally.unknown > 0) return true;
     return prop == &kLostWrite && findings_.of(&kUnseen).unknown > 0;
-  }
-
-  Promise strongest(Prop prop) const {
-    const auto& promises = book_.promise.at(prop);
-    Promise best = promises.empty() ? Promise::promised : promises.front();
-    for (const Promise promise : promises) best = std::min(best, promise);
-    return best;
-  }
-
-  // The reason for the strongest promise, and where it is weaker.
-  std::string why(Prop prop) const {
-    const Promise best = strongest(prop);
-    const auto& violations = findings_.of(prop).kept_violated;
-    std::string text = violations.empty() ? "" : reason_for(violations.front());
-    std::string weaker_text;
-    std::size_t weaker = 0;
-    for (std::size_t object = 0; object < book_.promise.at(prop).size(); ++object) {
-      if (book_.promise.at(prop)[object] == best && text.empty()) text = book_.because.at(prop)[object];
-      if (book_.promise.at(prop)[object] == best) continue;
-      if (weaker++ == 0) weaker_text = book_.because.at(prop)[object];
-    }
-    if (weaker > 0)
-      text += fmt::format("; not guaranteed in {} of {} partitions: {}", weaker, book_.promise.at(prop).size(), weaker_text);
-    if (prop == &kDuplicate && findings_.of(prop).unknown > 0)
-      text += fmt::format("; {} duplicates have no batch metadata, so they cannot be attributed to the client or the "
-                          "broker", findings_.of(prop).unknown);
-    return text;
   }
 
   std::string headline(Prop prop, const Findings::Tally& tally) const {
@@ -235,6 +216,7 @@ class Judge {
     }
     if (counts.polls > 0 && counts.reads == 0 && counts.sends_ok > 0) unknown("the consumers received no records");
     drains();
+    malformed_batches();
     required_faults();
     if (const std::uint64_t dropped = evidence_.dropped_trace_events(); dropped > 0) {
       const std::string text = fmt::format("the brokers dropped {} trace events", grouped(dropped));
@@ -250,6 +232,16 @@ class Judge {
                       "is incomplete",
                       grouped(index_.unrecorded)));
     for (const std::string& note : index_.history->notes) notes_.push_back(note);
+  }
+
+  void malformed_batches() {
+    constexpr std::string_view kPrefix = "malformed batch: ";
+    std::uint64_t count = 0;
+    std::string first;
+    for (const history::FileView& file : index_.history->files)
+      for (const std::string& note : file.side.notes)
+        if (note.starts_with(kPrefix) && count++ == 0) first = note.substr(kPrefix.size());
+    if (count > 0) notes_.push_back(fmt::format("the final read found {} malformed batch{}, first at {}", grouped(count), count == 1 ? "" : "es", first));
   }
 
   void drains() {
@@ -307,7 +299,6 @@ class Judge {
   const Journal& journal_;
   const Context& context_;
   const Evidence& evidence_;
-  const PromiseBook& book_;
   Findings& findings_;
   std::span<const Prop> properties_;
   Verdict verdict_;

@@ -1,22 +1,17 @@
 // From findings to the verdict: what each property comes to, what was missing, and the sentence.
 #pragma once
 
+#include "checker/allowances/explainer.h"
 #include "checker/properties/story.h"
 
 namespace ordeal::checker {
-
-// Per property and partition, decided before anything is looked for.
-struct PromiseBook {
-  Findings::PromiseTable promise;
-  std::map<Prop, std::vector<std::string>> because;
-};
 
 struct Judged {
   Index& index;
   const Journal& journal;
   const Context& context;
   const Evidence& evidence;
-  const PromiseBook& book;
+  const Guarantees& guarantees;
   Findings& findings;
   std::span<const Prop> properties;
 };

@@ -87,7 +87,7 @@ TEST_CASE("the headline names the client library that wrote duplicates although 
                   .client_version = "2.0.2",
                   .objects = {{"t", 0}},
                   .value_stride = 1});
-  script.send(0, 0).audit({{0, 0}, {1, 0}}, 2).batch(0, 0, 7, 0, 0).batch(1, 1, 7, 1, 0);
+  script.invoke(1).invoke(0).info(1).ok(0, 0).audit({{0, 0}, {1, 0}}, 2).batch(0, 0, 7, 0, 0).batch(1, 1, 7, 1, 0);
   const Verdict verdict = script.judge(one_kill());
   CHECK(verdict.sentence ==
         "acknowledged writes survived 1 fault (1 kill); but the client library (librdkafka 2.0.2) wrote 1 duplicate to "

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <fmt/format.h>
 #include "checker/properties/story.h"
+#include "checker/verdict/headline.h"
 
 namespace ordeal::checker {
 namespace {
@@ -100,6 +101,7 @@ std::string summary(const Verdict& verdict) {
   text += "      " + numbers(verdict) + "\n";
   text += "      " + drained(verdict.counts) + "\n";
   text += more_numbers(verdict.counts);
+  if (verdict.protection.writes.total > 0) text += "      " + protection_text(verdict.protection) + "\n";
   text += not_checked(verdict);
   for (const std::string& reason : verdict.reasons) {
     if (verdict.sentence.find(reason) == std::string::npos) text += "      also: " + reason + "\n";

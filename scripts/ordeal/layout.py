@@ -78,6 +78,7 @@ def workload(spec: Spec, run_id: str, host: int, servers: str) -> dict:
             "rate": share(spec.rate), "value_size": spec.value_size, "acks": spec.acks, "idempotence": spec.idempotence,
             "compression": spec.compression, "duration_s": spec.time_s + (86400 if "command.run" in spec.faults else SLACK_S), "seed": spec.seed * 1000 + host,
             "value_stride": spec.clients, "value_offset": host - 1, "process_base": (host - 1) * PROCESSES_PER_HOST,
+            **({"delivery_timeout_ms": clients.DELIVERY_TIMEOUT_MS[spec.client]} if spec.client in clients.DELIVERY_TIMEOUT_MS and not spec.script else {}),
             **({"grow_topics": True} if "partition.add" in spec.all_faults else {}),
             **({"mutations": spec.client_mutations} if spec.client_mutations else {}), **work.section(spec, share), **work.extra(spec),
             **({"parts": [beside(number, part) for number, part in enumerate(work.parts)]} if work.parts else {})}

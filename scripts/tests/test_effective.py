@@ -2,11 +2,12 @@
 
 from types import SimpleNamespace
 
+from ordeal.config.scenarios import clock_shift_s
 from ordeal.trial.effective import settings
 from ordeal.trial.options import PAGE_CACHE
 
 SPEC = SimpleNamespace(acks=-1, idempotence=True, rf=3, min_isr=2, durability="fsync", settings={}, topic="t", workload_extra={}, topic_changes=[],
-                       app={}, script={}, faults=[], time_s=60)
+                       app={}, script={}, faults=[], time_s=60, workload="full", clock_shift_s=0)
 TOPIC = {"flush.messages": "1", "min.insync.replicas": "2", "unclean.leader.election.enable": "false"}
 
 
@@ -53,3 +54,16 @@ def test_the_log_start_is_fixed_only_if_nothing_may_delete_records():
     assert not any(map(fixed, ({"retention.ms": "60000"}, {"retention.bytes": "1000000"}, {"cleanup.policy": "compact,delete"})))
     assert not any(fixed({}, **spec) for spec in ({"faults": ["records.delete"]}, {"faults": ["clock.jump"]}, {"app": {"command": "x"}}, {"time_s": 10**6}))
     assert "log.start.fixed" not in settings(SPEC, answers())  # the cluster did not report its retention
+
+
+def test_the_lowest_retention_limits_include_changes_and_clock_faults():
+    def limits(**spec) -> tuple:
+        topics = {"t": {"retention.ms": "600000", "retention.bytes": "-1"}, "u": {"retention.ms": "-1", "retention.bytes": "9000"}}
+        found = settings(SimpleNamespace(**vars(SPEC) | spec), answers(topics=topics))
+        return found["lowest.retention.ms"], found["lowest.retention.bytes"]
+
+    assert limits() == limits(topic_changes=[{"segment.ms": "5"}]) == (600_000, 9000)
+    assert limits(topic_changes=[{"retention.ms": "800"}], script={"retention": [{"retention.bytes": 1}]}) == (800, 1)
+    steps = [{"params": {"offset": "-1m30s"}}, {"clock": {"drift_ppm": 100_000}}]
+    assert limits(clock_shift_s=clock_shift_s(steps, 100)) == (500_000, 9000)
+    assert "lowest.retention.ms" not in settings(SPEC, answers())

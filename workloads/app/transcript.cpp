@@ -7,6 +7,7 @@
 
 #include "broker/base/base64.h"
 #include "broker/wire/messages/metadata.h"
+#include "workloads/client/native/marker.h"
 #include "workloads/recording/native.h"
 
 namespace ordeal::app {
@@ -57,8 +58,8 @@ json batch_line(const TopicPartition& tp, const wire::BatchView& batch, bool wit
   for (; more && *more; more = reader->next(record)) {
     if (!batch.is_control()) {
       line["records"].push_back(record_line(record));
-    } else if (const auto marker = wire::parse_control_record(record); marker && marker->type <= 1) {
-      line["marker"] = marker->type == 1 ? "commit" : "abort";
+    } else if (const auto marker = client::marker_type(record)) {
+      line["marker"] = marker == wire::ControlType::commit ? "commit" : "abort";
     }
   }
   if (!more) line["unreadable"] = more.error().text;

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "workloads/audit/share_groups.h"
+#include "workloads/client/native/marker.h"
 #include "workloads/history/payload.h"
 #include "workloads/recording/native.h"
 
@@ -125,19 +126,21 @@ void Auditor::take_batch(std::uint16_t object, const client::Fetched& chunk, con
   evidence.crc_ok = batch.crc_ok;
   evidence.transactional = batch.view.is_transactional() ? history::Transactional::yes : history::Transactional::no;
   if (batch.view.is_control()) evidence.control = history::ControlType::other;  // compaction may have emptied it
+  const auto malformed = [&](const Error& error) {
+    recorder_.note(fmt::format("malformed batch: offset {} of {} ({})", evidence.base_offset, chunk.tp.to_string(), error.text));
+  };
   auto reader = wire::RecordReader::open(batch.view);
   wire::Record record;
   while (reader) {
     const auto more = reader->next(record);
     if (!more || !*more) {
-      if (!more) recorder_.note(fmt::format("audit of {}: {}", chunk.tp.to_string(), more.error().text));
+      if (!more) malformed(more.error());
       break;
     }
     if (batch.view.is_control()) {
-      const auto marker = wire::parse_control_record(record);
-      evidence.control = !marker || marker->type > 1 ? history::ControlType::other
-                         : marker->type == 1         ? history::ControlType::commit
-                                                     : history::ControlType::abort;
+      if (const auto parsed = wire::parse_control_record(record); !parsed) malformed(parsed.error());
+      if (const auto type = client::marker_type(record))
+        evidence.control = type == wire::ControlType::commit ? history::ControlType::commit : history::ControlType::abort;
       continue;
     }
     const ByteView bytes = record.value.value_or(ByteView{});
@@ -150,7 +153,7 @@ void Auditor::take_batch(std::uint16_t object, const client::Fetched& chunk, con
     }
     ++report_.records;
   }
-  if (!reader) recorder_.note(fmt::format("audit of {}: {}", chunk.tp.to_string(), reader.error().text));
+  if (!reader) malformed(reader.error());
   recorder_.audit_batch(evidence);
   ++report_.batches;
 }

@@ -2,6 +2,7 @@
 
 #include "workloads/client/rdkafka_destroy.h"
 #include "workloads/client/rdkafka_internal.h"
+#include "workloads/client/rdkafka_resets.h"
 #include "workloads/client/rdkafka_token.h"
 #include "workloads/client/security_properties.h"
 
@@ -84,15 +85,31 @@ void RdProducer::Impl::delivered(rd_kafka_t*, const rd_kafka_message_t* message,
   self->on_delivery(report);
 }
 
+void RdProducer::Impl::logged(const rd_kafka_t* handle, int /*level*/, const char* /*facility*/, const char* line) {
+  const auto reset = reset_in_log(line);
+  if (!reset) return;
+  auto* self = static_cast<Impl*>(rd_kafka_opaque(handle));
+  const std::lock_guard lock(self->resets_mutex);
+  self->resets.push_back(*reset);
+}
+
+std::vector<Reset> RdProducer::take_resets() {
+  const std::lock_guard lock(impl_->resets_mutex);
+  return std::exchange(impl_->resets, {});
+}
+
 RdProducer::RdProducer(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
-Result<std::unique_ptr<RdProducer>> RdProducer::create(const Properties& properties, OnDelivery on_delivery) {
-  auto conf = make_rd_conf(properties);
+Result<std::unique_ptr<RdProducer>> RdProducer::create(const Properties& properties, OnDelivery on_delivery, bool records_resets) {
+  Properties all = properties;
+  if (records_resets) all.insert(all.end(), {{"debug", "eos"}, {"log_level", "7"}});
+  auto conf = make_rd_conf(all);
   if (!conf) return fail(conf.error());
   auto impl = std::make_shared<Impl>();
   impl->on_delivery = std::move(on_delivery);
   rd_kafka_conf_set_dr_msg_cb(*conf, &Impl::delivered);
   rd_kafka_conf_set_opaque(*conf, impl.get());
+  if (records_resets) rd_kafka_conf_set_log_cb(*conf, &Impl::logged);
   ORDEAL_TRY(open_rd_handle(RD_KAFKA_PRODUCER, *conf, "producer", impl->handle));
   return std::unique_ptr<RdProducer>(new RdProducer(std::move(impl)));
 }

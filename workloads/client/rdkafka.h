@@ -18,7 +18,7 @@ std::string rdkafka_version();
 // With `transactional.id` among the properties its transactions may be used, without it must not.
 class RdProducer final : public TransactionalClient {
  public:
-  static Result<std::unique_ptr<RdProducer>> create(const Properties& properties, OnDelivery on_delivery);
+  static Result<std::unique_ptr<RdProducer>> create(const Properties& properties, OnDelivery on_delivery, bool records_resets = false);
   ~RdProducer() override;  // what is queued is reported as _PURGE_QUEUE or _PURGE_INFLIGHT
 
   std::optional<Refused> produce(const TopicPartition& to, std::optional<ByteView> key, ByteView value,
@@ -33,6 +33,7 @@ class RdProducer final : public TransactionalClient {
   std::size_t queued() const override;
   std::optional<Error> fatal_error() const override;
   void purge_all() override;
+  std::vector<Reset> take_resets() override;
 
   TxnResult init(int timeout_ms) override;
   TxnResult begin() override;

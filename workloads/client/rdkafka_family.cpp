@@ -55,7 +55,8 @@ Properties consumer_properties(const ConsumerSettings& settings) {
 Result<std::unique_ptr<ProducerClient>> RdFamily::producer(const ProducerSettings& settings, OnDelivery on_delivery) {
   Properties all = producer_properties(settings);
   all.insert(all.end(), extra_.begin(), extra_.end());
-  return RdProducer::create(all, std::move(on_delivery));
+  const bool user_logs = std::ranges::any_of(extra_, [](const auto& entry) { return entry.first == "debug" || entry.first == "log_level"; });
+  return RdProducer::create(all, std::move(on_delivery), settings.idempotence && !user_logs);
 }
 
 Result<std::unique_ptr<TransactionalClient>> RdFamily::transactional(const TxnSettings& settings,

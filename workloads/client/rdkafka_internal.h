@@ -25,7 +25,10 @@ struct RdProducer::Impl {
   bool refused = false;      // produce() has rejected a record of this transaction
   bool stuck = false;        // a call has not come back, and may still use all of this
   std::mutex telling;        // held while `on_delivery` runs
+  std::mutex resets_mutex;
+  std::vector<Reset> resets;
 
+  static void logged(const rd_kafka_t* handle, int level, const char* facility, const char* line);
   static void delivered(rd_kafka_t*, const rd_kafka_message_t* message, void* opaque);
 };
 

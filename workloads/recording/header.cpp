@@ -13,6 +13,8 @@ history::Header client_header(const LogConfig& config, const std::string& writer
   header.config = {{"acks", config.acks == -1 ? "all" : std::to_string(config.acks)},
                    {"enable.idempotence", config.idempotence ? "true" : "false"},
                    {"compression.type", config.compression},
+                   {"request.timeout.ms", std::to_string(config.request_timeout_ms)},
+                   {"record.value.bytes", std::to_string(config.value_size)},
                    {"isolation.level", config.isolation},
                    {"max.in.flight.requests.per.connection", std::to_string(config.max_in_flight)}};
   if (config.retries >= 0) header.config["retries"] = std::to_string(config.retries);

@@ -101,6 +101,7 @@ std::uint64_t RecordedProducer::send(const TopicPartition& to, std::uint16_t obj
 bool RecordedProducer::settled(Instant deadline) {
   while (client_->queued() > 0 && !client_->broken() && time_->now() < deadline) client_->poll(20);
   client_->poll(0);
+  for (const client::Reset& reset : client_->take_resets()) record_reset(recorder_, time_->now(), process_, reset);
   if (client_->queued() > 0 || client_->fatal_error()) {  // what is open then stays unknown
     client_->purge_all();
     finished_ = true;

@@ -54,7 +54,11 @@ PartitionSeen Roles::with_epoch(const ClusterSeen& seen, PartitionSeen row) cons
 
 void Roles::observe(const ClusterSeen& seen, const PartitionSeen& row, Instant now, std::vector<RoleEvent>& events) {
   Partition& known = partitions_[row.name];
+  // Only the checker reads the events of internal topics. Plans neither aim at these partitions nor wait for them.
+  const bool internal = has_internal_prefix(row.name.topic);
   const auto place = [&](RoleEvent event) {
+    if (internal && event.kind == "partition.follower") return;
+    if (internal) event.kind.replace(0, event.kind.find('.'), "internal");
     event.numbers.insert(event.numbers.begin(),
                          {{"partition", row.name.partition}, {"leader_epoch", row.leader_epoch}});
     event.texts.insert(event.texts.begin(), {"topic", row.name.topic});
@@ -68,7 +72,7 @@ void Roles::observe(const ClusterSeen& seen, const PartitionSeen& row, Instant n
   if (newer || named_late) {
     const bool first = known.leader_epoch == kNoEpoch;
     if (!first && row.leader_epoch > known.leader_epoch + 1) {
-      events.push_back({"trace.dropped", row.leader, {{"count", row.leader_epoch - known.leader_epoch - 1}}, {}});
+      place({"trace.dropped", row.leader, {{"count", row.leader_epoch - known.leader_epoch - 1}}, {}});
     }
     const Instant since = first ? seen.asked : not_before(known, row);
     known.leader = row.leader;

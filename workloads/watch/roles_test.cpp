@@ -188,3 +188,15 @@ TEST_CASE("without leader epochs, only the controller changes the leader, and th
   CHECK(events[2].node == 2);
   CHECK(observe(1, 1).empty());
 }
+
+TEST_CASE("the events of an internal topic have kinds of their own") {
+  Roles roles;
+  const auto observe = [&](LeaderEpoch epoch, std::vector<NodeId> isr) {
+    ClusterSeen response = seen(1, 0, 1, epoch, std::move(isr));
+    response.partitions[0].name.topic = "__consumer_offsets";
+    return kinds(roles.observe(response, at(1)));
+  };
+  CHECK(observe(0, {1, 2, 3}) == Kinds{"broker.answers", "internal.leader"});
+  CHECK(observe(0, {1, 2}) == Kinds{"internal.isr"});
+  CHECK(observe(2, {1, 2}) == Kinds{"internal.dropped", "internal.leader"});
+}

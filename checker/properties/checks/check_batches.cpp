@@ -16,8 +16,8 @@ void check_batches(const Index& index, std::uint16_t object, Findings& findings)
   const history::AuditBatch* with_epoch = nullptr;  // the last batch that carries a leader epoch
   bool epochs_compared = false, sequences_compared = false;
   const auto pair = [&](Prop prop, const history::AuditBatch* first, const history::AuditBatch& second) {
-    Finding finding{prop, Cause::matrix, object, second.base_offset, first == nullptr ? -1 : first->base_offset};
-    if (prop == &kCorruptValue) finding.because = Cause::crc;
+    Finding finding{prop, Symptom::plain, object, second.base_offset, first == nullptr ? -1 : first->base_offset};
+    if (prop == &kCorruptValue) finding.symptom = Symptom::bad_checksum;
     findings.add(finding);
   };
   for (const history::AuditBatch& batch : partition.batches) {

@@ -26,9 +26,9 @@ TEST_CASE("duplicate: same producer, epoch and sequence twice is the broker's") 
   expect_violated(verdict, {"duplicate", "broken-sequence"});
 }
 
-TEST_CASE("duplicate: copies under different producer epochs are charged to the client") {
+TEST_CASE("duplicate: copies under different producer epochs are charged to a client that gave up a send") {
   Script s;
-  s.send(0, 0).audit({{0, 0}, {1, 0}}, 2).batch(0, 0, 7, 0, 0).batch(1, 1, 7, 1, 0);
+  s.invoke(1).invoke(0).info(1).ok(0, 0).audit({{0, 0}, {1, 0}}, 2).batch(0, 0, 7, 0, 0).batch(1, 1, 7, 1, 0);
   const Verdict verdict = s.judge();
   CHECK(verdict.outcome == Outcome::pass);
   CHECK(verdict.find("duplicate")->status == Standing::allowed);
@@ -38,7 +38,7 @@ TEST_CASE("duplicate: copies under different producer epochs are charged to the 
 TEST_CASE("duplicate: a trial that is about the client fails over a copy that the client made") {
   const auto judged = [](bool idempotence) {
     Script s;
-    s.send(0, 0).audit({{0, 0}, {1, 0}}, 2).batch(0, 0, 7, 0, 0).batch(1, 1, 7, 1, 0);
+    s.invoke(1).invoke(0).info(1).ok(0, 0).audit({{0, 0}, {1, 0}}, 2).batch(0, 0, 7, 0, 0).batch(1, 1, 7, 1, 0);
     Context context;
     context.promise_set = "client";
     context.settings.idempotence = idempotence;
@@ -94,7 +94,7 @@ TEST_CASE("duplicate: a deposed leader may refuse what its own log lacks") {
   CHECK(resent(2, 1) == Standing::violated);  // a successor has what was committed before it
   Script given_up;
   given_up.send(0, 0).invoke(1).info(1, 0, 1, {"OUT_OF_ORDER_SEQUENCE_NUMBER", 45, "", false, ""});
-  CHECK(given_up.audit({{0, 0}, {1, 1}}, 2).judge(moved).find("duplicate")->status == Standing::allowed);
+  CHECK(given_up.audit({{0, 0}, {1, 1}}, 2, true, 0, 0, 2).judge(moved).find("duplicate")->status == Standing::allowed);
 }
 
 TEST_CASE("duplicate: a leader that a watcher saw late may have led since its last look") {
@@ -144,7 +144,7 @@ TEST_CASE("duplicate: retries without idempotence may append twice") {
 TEST_CASE("a record that its client wrote twice is ordered by its first copy") {
   const auto checked = [](ProducerEpoch epoch_of_copy) {
     Script s;
-    s.invoke(0).invoke(1).ok(1, 1).ok(0, 2).audit({{0, 0}, {1, 1}, {2, 0}}, 3);
+    s.invoke(0).invoke(1).invoke(2).info(2).ok(1, 1).ok(0, 2).audit({{0, 0}, {1, 1}, {2, 0}}, 3);
     return s.batch(0, 0, 7, 0, 0).batch(1, 1, 7, 0, 1).batch(2, 2, 7, epoch_of_copy, 0).judge();
   };
   CHECK(checked(1).outcome == Outcome::pass);

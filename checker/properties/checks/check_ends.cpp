@@ -5,7 +5,7 @@
 // lower. For an acknowledgement "higher" is strict: it may have come from a later leader than the one that appended the
 // batch, and the appending one, deposed, need never learn that its record was committed. A leader of a higher epoch
 // than the batch's that began with the record in its log must not serve an end below its epoch's start (KIP-207). From
-// an older or unknown epoch a lower end is a stale read, and legal.
+// an older or unknown epoch a lower end is reported as outdated.
 #include <algorithm>
 #include <map>
 #include <set>
@@ -79,7 +79,7 @@ void judge(const EndAnswer& answer, const KnownEnds& known, SurvivingEpochs& sur
   const Fact* found = proof != nullptr ? proof : stale;
   if (found == nullptr) return;
   Finding finding{&kEndOffsetRegression,
-                  proof != nullptr ? Cause::matrix : Cause::stale_answer,
+                  proof != nullptr ? Symptom::plain : Symptom::outdated,
                   object,
                   answer.end,
                   found->end,

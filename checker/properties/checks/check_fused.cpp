@@ -46,8 +46,10 @@ class Fused {
     if (number == kNone || scope_.index.sends[value].object != object) return;
     scope_.findings.looked(&kFusedTransactions);
     const Txn& txn = scope_.journal.txns[number];
-    if (scope_.journal.fate[object][at] == Fate::committed && !told_[number] && never_to_be(txn)) {
-      told_[number] = true;
+    // An acknowledged record is reported even after one without a response, because their causes differ.
+    const std::uint8_t certainty = scope_.index.sends[value].state == Sent::ok ? 2 : 1;
+    if (scope_.journal.fate[object][at] == Fate::committed && told_[number] < certainty && never_to_be(txn)) {
+      told_[number] = certainty;
       tell(txn, object, partition.map.offset_at(at), value, history::kNoValue, nullptr);
     }
     if (tenant.txn == kNone) {
@@ -69,7 +71,7 @@ class Fused {
             const Txn* first) {
     const bool one_session = first == nullptr || first->session == txn.session;
     Finding finding{&kFusedTransactions,
-                    Cause::matrix,
+                    Symptom::plain,
                     object,
                     offset,
                     other == history::kNoValue ? -1 : scope_.journal.audited_at[other],
@@ -77,16 +79,15 @@ class Fused {
                     other};
     if (first != nullptr) finding.cite({first->begin, first->commit, first->end});
     finding.cite({txn.begin, txn.commit, txn.end});
-    if (one_session) scope_.excuse(txn, finding);
-    // A record of an aborted transaction that came late was taken along by the next one.
-    if (first == nullptr && scope_.left_behind(txn)) finding.because = Cause::protocol_v1;
+    if (one_session) finding.txns = {scope_.journal.number_of(txn)};
+    if (one_session && first != nullptr) finding.txns.push_back(scope_.journal.number_of(*first));
     finding.from_ns = first == nullptr ? txn.begin_ns : first->begin_ns;
     finding.to_ns = std::max(txn.begin_ns, txn.end_ns);
     scope_.findings.add(finding);
   }
 
   Scope& scope_;
-  std::vector<bool> told_;
+  std::vector<std::uint8_t> told_;
 };
 
 }  // namespace

@@ -13,7 +13,7 @@ void partition(Scope& scope, std::uint16_t object) {
   const auto tell = [&](std::int64_t offset, std::uint64_t value, const Txn* txn) {
     const bool settled = scope.settled(object, txn);
     Finding finding{
-        &kHangingTransaction, settled ? Cause::matrix : Cause::not_settled, object, offset, -1, value};
+        &kHangingTransaction, settled ? Symptom::plain : Symptom::unproven, object, offset, -1, value};
     finding.proof = {partition.audit_end, scope.journal.stable_ref[object]};
     if (txn != nullptr) finding.cite({txn->begin, txn->commit, txn->end});
     finding.from_ns = txn == nullptr ? 0 : txn->begin_ns;

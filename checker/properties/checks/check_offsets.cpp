@@ -123,7 +123,7 @@ class Checker {
     const auto life = lives_.find(answer.committed);
     const bool none = answer.committed < 0;
     if (!none && (life == lives_.end() || life->second.first_invoke > answer.end_ns)) {
-      if (register_.complete) tell(answer, nullptr, Cause::matrix);
+      if (register_.complete) tell(answer, nullptr, Symptom::plain);
       return;
     }
     const std::uint64_t until = none ? 0 : life->second.last_end;
@@ -133,31 +133,28 @@ class Checker {
       return none || known->since_ns > until || overtaken;
     };
     if (!contradicts(fact)) return;
-    Cause because = trusted(answer) ? Cause::matrix : Cause::stale_answer;
-    if (because == Cause::stale_answer && contradicts(old)) {
-      because = Cause::matrix;
+    Symptom symptom = trusted(answer) ? Symptom::plain : Symptom::outdated;
+    if (symptom == Symptom::outdated && contradicts(old)) {
+      symptom = Symptom::plain;
       fact = old;
     }
     for (const auto& [epoch, known] : by_epoch)
       if (answer.epoch != kNoEpoch && epoch <= answer.epoch && contradicts(known)) {
-        because = Cause::matrix;
+        symptom = Symptom::plain;
         fact = known;
       }
-    tell(answer, fact, because);
+    tell(answer, fact, symptom);
   }
 
-  void tell(const OffsetAnswer& answer, const Known* fact, Cause because) {
+  void tell(const OffsetAnswer& answer, const Known* fact, Symptom symptom) {
     told_ = true;
-    const auto late = std::ranges::find_if(register_.late, [&](const LateCommit& one) {
-      return one.commit->offset == answer.committed && one.commit->invoke_ns <= answer.end_ns;
-    });
-    if (late != register_.late.end()) because = late->cause;
-    Finding finding{&kCommittedOffsetRegression, because, object_, answer.committed,
+    Finding finding{&kCommittedOffsetRegression, symptom, object_, answer.committed,
                     fact == nullptr ? -1 : fact->offset};
     finding.proof = {answer.invoke, answer.ok};
-    if (late != register_.late.end()) finding.cite({late->commit->invoke, late->commit->done});
+    finding.answer = &answer;
     if (fact != nullptr) {
       add_write(finding, fact->write);
+      finding.refs[0] = lives_.at(fact->offset).writes == 1 || fact->answer == nullptr ? fact->write->commit->invoke : RecordRef{};
       if (fact->answer != nullptr) finding.cite({fact->answer->invoke, fact->answer->ok});
     }
     // Every write of the answered value, so that it can be seen that they were over.
@@ -219,7 +216,7 @@ class Checker {
   }
 
   void clash(const std::pair<std::int64_t, const ValueLife*>& outer, const std::pair<std::int64_t, const ValueLife*>& inner) {
-    Finding finding{&kCommittedOffsetRegression, Cause::matrix, object_, outer.first, inner.first};
+    Finding finding{&kCommittedOffsetRegression, Symptom::plain, object_, outer.first, inner.first};
     std::size_t most = 24;
     for (const auto& each : {outer, inner}) {
       add_write(finding, each.second->write);

@@ -27,7 +27,7 @@ void check_real_time(const Index& index, std::uint16_t object, Findings& finding
     if (there != kEmptySlot && (there & history::kNoValue) != value) continue;
     const Send& send = index.sends[value];
     if (send.invoke_ns > earliest_end) {
-      Finding finding{&kRealTimeOrder,        Cause::matrix, object,  send.offset,
+      Finding finding{&kRealTimeOrder,        Symptom::plain, object,  send.offset,
                       index.sends[earliest].offset, value,           earliest};
       finding.from_ns = earliest_end;
       finding.to_ns = send.end_ns;
@@ -57,8 +57,6 @@ class Order {
   void next(std::uint64_t value) {
     const Send& send = index_.sends[value];
     if (send.state != Sent::ok || !stands(index_.partitions[send.object], value, send)) return;
-    // It was read, but it may have been lost before the log start passed it.
-    if (index_.partitions[send.object].removed(send.offset) && findings_.promise_of(&kLostWrite, send.object) == Promise::allowed) return;
     Highest& highest = row(send);
     const bool together = highest.end_ns >= send.invoke_ns;
     if (highest.offset >= 0) (together ? pipelined_ : sequential_) = true;
@@ -69,7 +67,7 @@ class Order {
     }
     const Send& before = index_.sends[highest.value];
     Finding finding{together ? &kIntNonmonotonicSend : &kNonmonotonicSend,
-                    Cause::matrix,
+                    Symptom::plain,
                     send.object,
                     send.offset,
                     highest.offset,

@@ -25,7 +25,7 @@ const std::string& name_of(const history::Membership& who) { return who.instance
 
 void add(Scope& scope, Prop prop, const OffsetCommit& first, const OffsetCommit& second,
          const OffsetCommit* before = nullptr) {
-  Finding finding{prop, Cause::matrix, second.object, second.offset, first.offset};
+  Finding finding{prop, Symptom::plain, second.object, second.offset, first.offset};
   finding.proof = {first.invoke, first.done, second.invoke, second.done};
   if (before != nullptr) finding.cite({before->invoke, before->done});
   finding.from_ns = std::min(first.invoke_ns, second.invoke_ns);

@@ -12,7 +12,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "checker/properties/checks/register.h"
+#include "checker/properties/checks/checks_groups.h"
 
 namespace ordeal::checker {
 namespace {
@@ -123,54 +123,20 @@ class Pipeline {
     done.twice = true;
     const Made& first = journal_.made[done.first];
     const Made& second = journal_.made[number];
-    Finding finding = about(&kInputProcessedTwice, Cause::matrix, first.from, second.output);
+    Finding finding = about(&kInputProcessedTwice, Symptom::plain, first.from, second.output);
     finding.other_value = first.output;
     finding.proof = {first.ref, second.ref};
-    // Either transaction may be the one that a late request ended before its offsets were in it.
-    excuse(second.output, finding);
-    if (finding.because == Cause::matrix) excuse(first.output, finding);
-    if (finding.because == Cause::matrix) excuse_late_commit(first, second, finding);
+    involve(second.output, finding);
+    involve(first.output, finding);
     add(finding);
   }
 
-  // A commit that its client gave up can arrive after newer ones. The next owner then resumes from the older offset.
-  void excuse_late_commit(const Made& one, const Made& other, Finding& finding) const {
-    const bool transactional = scope_.settings.delivery == Delivery::exactly_once;
-    if (!transactional && scope_.settings.delivery != Delivery::at_most_once) return;
-    const auto [from_ns, to_ns] = std::minmax({index().record(one.ref).time_ns, index().record(other.ref).time_ns});
-    for (const Gain& gain : journal_.gains) {
-      if (gain.object != one.from.object || gain.at_ns < from_ns || gain.at_ns > to_ns || gain.first > one.from.offset) continue;
-      if (const auto late = late_commit_before(gain, one.from, transactional)) {
-        finding.because = late->cause;
-        finding.cite({late->commit->invoke, late->commit->done, gain.gain});
-        return;
-      }
-    }
+  void involve(std::uint64_t output, Finding& finding) const {
+    if (const std::uint32_t txn = journal_.txn_of_value(output); txn != kNone) finding.txns.push_back(txn);
   }
 
-  // The commit, if any, that names the first record of this owner and may have overwritten a commit of the input.
-  std::optional<LateCommit> late_commit_before(const Gain& gain, const Input& input, bool transactional) const {
-    const Registers& registers = registers_of(scope_);
-    const auto reg = registers.find({gain.group, gain.object});
-    const auto covers_input = [&](const Write& write) { return write.offset > input.offset && write.invoke_ns <= gain.read_ns; };
-    if (reg == registers.end() || std::ranges::none_of(reg->second.writes, covers_input)) return std::nullopt;
-    const auto fits = [&](const OffsetCommit& commit) {
-      return (commit.txn != kNone) == transactional && resumes_from(scope_, gain, commit);
-    };
-    for (const Write& write : reg->second.writes)
-      if (!transactional && write.end_ns == kForever && fits(*write.commit)) return LateCommit{write.commit};
-    for (const LateCommit& late : reg->second.late)
-      if (fits(*late.commit)) return late;
-    return std::nullopt;
-  }
-
-  void excuse(std::uint64_t output, Finding& finding) const {
-    const std::uint32_t txn = journal_.txn_of_value(output);
-    if (txn != kNone) scope_.excuse(journal_.txns[txn], finding);
-  }
-
-  Finding about(Prop prop, Cause because, const Input& input, std::uint64_t output) const {
-    return {prop, because, input.object, input.offset, -1, output, history::kNoValue};
+  Finding about(Prop prop, Symptom symptom, const Input& input, std::uint64_t output) const {
+    return {prop, symptom, input.object, input.offset, -1, output, history::kNoValue};
   }
 
   // Findings of a pipeline span the time between the input's arrival and what went wrong.
@@ -197,7 +163,7 @@ class Pipeline {
       for (const Made* made : origin->second) {
         const auto [first, fresh] = kept.emplace(made->from, &accepted);
         if (fresh || !told.insert(made->from).second) continue;
-        Finding finding = about(&kInputProcessedTwice, Cause::matrix, made->from, accepted.value);
+        Finding finding = about(&kInputProcessedTwice, Symptom::plain, made->from, accepted.value);
         finding.other_value = first->second->value;
         finding.proof = {first->second->ref, accepted.ref, made->ref};
         for (const Made* other : origins[first->second->value]) finding.proof.push_back(other->ref);
@@ -231,28 +197,21 @@ class Pipeline {
     const std::int64_t committed = committed_[input.object];
     const bool tail_lost = index().unrecorded > 0;
     const bool may_have_been_deleted = input.offset < index().partitions[input.object].highest_start;
-    Finding finding = about(&kInputSkipped, Cause::matrix, input, history::kNoValue);
+    Finding finding = about(&kInputSkipped, Symptom::plain, input, history::kNoValue);
     if (done.attempt != kNone) finding.other_value = journal_.made[done.attempt].output;
-    if (committed == -2)
-      finding.because = Cause::no_final_offset;
-    else if (committed <= input.offset || done.undecided || tail_lost || may_have_been_deleted)
-      finding.because = Cause::not_drained;
+    if (committed <= input.offset || done.undecided || tail_lost || may_have_been_deleted)
+      finding.symptom = Symptom::unproven;
     finding.other_offset = committed < 0 ? -1 : committed;
     finding.proof = {final_[input.object], index().partitions[input.object].audit_end};
     if (done.attempt != kNone) {
       finding.proof.push_back(journal_.made[done.attempt].ref);
-      const std::uint64_t output = journal_.made[done.attempt].output;
-      for (auto at = done.attempt; at != kNone && finding.because == Cause::matrix; at = earlier_attempt_[at])
+      for (auto at = done.attempt; at != kNone && finding.symptom == Symptom::plain; at = earlier_attempt_[at])
         if (torn(input, journal_.made[at], finding)) break;
-      const bool reused = output < index().sends.size() && (index().sends[output].flags & kNumberReused) != 0;
-      if (finding.because == Cause::matrix && reused) finding.because = Cause::client_sequence;
     }
     add(finding);
   }
 
-  // Whether the attempt was in a transaction that also committed beyond the input. Of one that its client did not see
-  // committed, a late request of an earlier one may have done that, before the outputs were there. Its own request may
-  // also have been late, and have become part of the next transaction.
+  // Adds the transaction of the attempt if it staged an offset beyond the input. Returns whether it was also acknowledged.
   bool torn(const Input& input, const Made& attempt, Finding& finding) const {
     const std::uint32_t number = journal_.txn_of_value(attempt.output);
     if (number == kNone || scope_.settings.delivery != Delivery::exactly_once) return false;
@@ -261,13 +220,12 @@ class Pipeline {
     for (const std::uint32_t at : txn.stagings) {
       const OffsetCommit& commit = journal_.commits[at];
       if (commit.object != input.object || commit.offset <= input.offset || commit.state == Sent::fail) continue;
-      const bool left_behind = !committed && may_be_committed_later(scope_, commit);
-      if (!committed && !left_behind && !scope_.late_request_possible(txn)) continue;
-      if (committed) finding.prop = &kCommitWithoutOutput;
-      if (left_behind) finding.because = Cause::protocol_v1;
+      if (committed) finding.txns.clear();
+      finding.txns.push_back(number);
+      if (!committed) return false;
+      finding.prop = &kCommitWithoutOutput;
       if (attempt.output != std::exchange(finding.other_value, attempt.output)) finding.cite({attempt.ref});
       finding.cite({commit.invoke, commit.done, txn.commit, txn.end});
-      scope_.excuse(txn, finding);
       return true;
     }
     return false;
@@ -279,11 +237,11 @@ class Pipeline {
     const Made& made = journal_.made[done.first];
     const std::int64_t committed = committed_[input.object];
     if (committed > input.offset) return;
-    Finding finding = about(&kOutputWithoutCommit, Cause::matrix, input, made.output);
+    Finding finding = about(&kOutputWithoutCommit, Symptom::plain, input, made.output);
     finding.other_offset = committed < 0 ? -1 : committed;
     finding.proof = {made.ref, final_[input.object]};
-    excuse(made.output, finding);
-    if (committed == -2) finding.because = Cause::no_final_offset;
+    involve(made.output, finding);
+    if (committed == -2) finding.symptom = Symptom::unproven;
     if (const std::uint32_t number = journal_.txn_of_value(made.output); number != kNone)
       finding.cite({journal_.txns[number].commit, journal_.txns[number].end});
     add(finding);

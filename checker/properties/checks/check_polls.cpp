@@ -67,7 +67,7 @@ void check_polls(const Index& index, const Journal& journal, Findings& findings)
   for (const Jump& jump : index.jumps) {
     const Partition& partition = index.partitions[jump.object];
     const auto passed_over = [&](Prop prop, std::int64_t offset) {
-      Finding finding{prop, Cause::matrix, jump.object, offset, jump.to, partition.value_at(offset), history::kNoValue};
+      Finding finding{prop, Symptom::plain, jump.object, offset, jump.to, partition.value_at(offset), history::kNoValue};
       finding.refs = {jump.before, jump.after, {}};
       finding.to_ns = jump.time_ns;
       findings.add(finding);

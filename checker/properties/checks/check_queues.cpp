@@ -64,9 +64,9 @@ class ShareGroupCheck {
 
  private:
   [[nodiscard]] Finding about(Prop prop, std::initializer_list<const Acquisition*> shown,
-                              Cause because = Cause::matrix) const {
+                              Symptom symptom = Symptom::plain) const {
     Finding finding{.prop = prop,
-                    .because = because,
+                    .symptom = symptom,
                     .object = object_,
                     .offset = (*shown.begin())->offset,
                     .from_ns = (*shown.begin())->received_ns,
@@ -216,11 +216,11 @@ class ShareGroupCheck {
   void after_confirmation(const Lock& lock, const Acquisition& later) {
     const Acquisition& acked = *lock.of;
     if (!follows(lock, later)) return;
-    const Cause because = may_be_deposed(acked, later) ? Cause::deposed_leader : Cause::matrix;
+    const Symptom symptom = may_be_deposed(acked, later) ? Symptom::outdated : Symptom::plain;
     if (acked.settles())
-      scope_->findings.add(about(&kDeliveredAfterAck, {&acked, &later}, because));
+      scope_->findings.add(about(&kDeliveredAfterAck, {&acked, &later}, symptom));
     else if (later.count <= acked.count && !epoch_may_change(acked.requested_ns, acked.ack_done_ns))
-      scope_->findings.add(about(&kDeliveryCountRegression, {&acked, &later}, because));
+      scope_->findings.add(about(&kDeliveryCountRegression, {&acked, &later}, symptom));
   }
 
   // When the record of a silent member must be available again.
@@ -245,7 +245,7 @@ class ShareGroupCheck {
   // A record that is waiting when the limit falls to its count is delivered once more. But a delivery that ends under
   // that limit and has reached it is the last. `before` is the previous delivery, if any.
   void beyond_limit(const Acquisition& one, const Acquisition* before) {
-    if (one.count > queue_->limit) return scope_->findings.add(about(&kDeliveryLimit, {&one}));
+    if (one.count > queue_->limit) return void(scope_->findings.add(about(&kDeliveryLimit, {&one})));
     if (!queue_->lowered || one.count <= queue_->lowered->limit || one.received_ns < queue_->lowered->confirmed_ns)
       return;
     const LoweredLimit& lowered = *queue_->lowered;
@@ -254,7 +254,7 @@ class ShareGroupCheck {
                           !troubled(before->requested_ns - kSettingLate, one.received_ns) &&
                           one_leader(*before, one, one.received_ns);
     Finding finding =
-        was_last ? about(&kDeliveryLimit, {before, &one}) : about(&kDeliveryLimit, {&one}, Cause::lowered_limit);
+        was_last ? about(&kDeliveryLimit, {before, &one}) : about(&kDeliveryLimit, {&one}, Symptom::lowered_limit);
     finding.cite({lowered.confirmed});
     scope_->findings.add(finding);
   }
@@ -294,7 +294,7 @@ class ShareGroupCheck {
                          .since_ns = one.requested_ns,
                          .received_ns = one.received_ns,
                          .active_ns = std::max({one.received_ns, one.ack_done_ns, one.renewal_end_ns})});
-    return stuck.cause == Cause::matrix && stuck.overtaken_by != nullptr;
+    return stuck.cause == Symptom::plain && stuck.overtaken_by != nullptr;
   }
 
   // Checks the deliveries of one record.
@@ -358,7 +358,7 @@ class ShareGroupCheck {
     if (skip_provable_ || record.limit <= 0 || may_have_been_deleted(record)) return;
     ++skips_considered_;
     if (skips_considered_ > kUnsampled && skips_considered_ % kStride != 0) return;
-    skip_provable_ = unseen_.explain(record).cause == Cause::matrix;
+    skip_provable_ = unseen_.explain(record).cause == Symptom::plain;
     if (skip_provable_) scope_->findings.looked(&kForgottenRecord);
   }
 
@@ -406,8 +406,8 @@ class ShareGroupCheck {
     finding.cite({queue_->audited});
     const Explanation lost = holds_up ? Explanation{} : unseen_.explain(record);
     const bool left_locked = !all.empty() && silent(all.back());
-    if (lost.cause != Cause::matrix) {
-      finding.because = first ? Cause::not_drained : lost.cause;  // a record at the start offset is not archived
+    if (lost.cause != Symptom::plain) {
+      finding.symptom = first ? Symptom::unproven : lost.cause;  // a record at the start offset is not archived
     } else if (queue_->final_start > record.offset) {
       if (lost.overtaken_by != nullptr) finding.cite({lost.overtaken_by->acquired});
     } else if (idle) {
@@ -417,9 +417,9 @@ class ShareGroupCheck {
       finding.cite({lost.overtaken_by->acquired});
       if (left_locked) finding.prop = &kLockNotReturned;
     } else {
-      finding.because = Cause::not_drained;
+      finding.symptom = Symptom::unproven;
     }
-    if (finding.because == Cause::matrix && may_have_been_deleted(record)) finding.because = Cause::not_drained;
+    if (finding.symptom == Symptom::plain && may_have_been_deleted(record)) finding.symptom = Symptom::unproven;
     scope_->findings.looked(&kForgottenRecord);
     scope_->findings.add(finding);
   }

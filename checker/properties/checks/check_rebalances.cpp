@@ -5,7 +5,6 @@
 // offset that can have been committed then (nonmonotonic-poll), and leaves out nothing from the highest that can have
 // been committed before it read (poll-skip). Where nothing was certainly committed it may begin where
 // auto.offset.reset says: then only records that nobody can have committed beyond are missed, with `earliest`.
-// A deposed coordinator may have told an old offset: then it is stale, and allowed.
 #include <algorithm>
 
 #include "checker/properties/checks/register.h"
@@ -17,8 +16,6 @@ class Rebalances {
  public:
   explicit Rebalances(Scope& scope) : scope_(scope), registers_(registers_of(scope)) {
     for (const auto& [key, reg] : registers_) bounds_.emplace(key, BoundsOf(reg));
-    for (const std::string& group : scope.journal.groups)
-      doubts_.push_back(scope.evidence.coordinator_doubt(group, scope.settings.offsets_partitions));
   }
 
   void gain(const Gain& gain) {
@@ -39,15 +36,12 @@ class Rebalances {
     if (const auto skipped = first_skipped(scope_, gain, std::max(from, partition.highest_start)))
       tell(&kPollSkip, gain, bounds, *skipped, gain.first);
     else if (const auto perhaps_deleted = first_skipped(scope_, gain, from))
-      tell(&kPollSkip, gain, bounds, *perhaps_deleted, gain.first, Cause::not_drained);
+      tell(&kPollSkip, gain, bounds, *perhaps_deleted, gain.first, Symptom::unproven);
   }
 
  private:
-  void tell(Prop prop, const Gain& gain, const Bounds& bounds, std::int64_t offset, std::int64_t other, Cause because = Cause::matrix) {
-    const bool doubted = std::ranges::any_of(doubts_[gain.group], [&](const Evidence::Span& doubt) {
-      return doubt.from_ns <= gain.read_ns && gain.at_ns <= doubt.to_ns;
-    });
-    Finding finding{prop, doubted ? Cause::stale_answer : because, gain.object, offset, other};
+  void tell(Prop prop, const Gain& gain, const Bounds& bounds, std::int64_t offset, std::int64_t other, Symptom symptom = Symptom::plain) {
+    Finding finding{prop, symptom, gain.object, offset, other};
     finding.value = scope_.index.partitions[gain.object].value_at(offset);
     finding.proof = {gain.gain, gain.read};
     if (bounds.latest != nullptr && bounds.latest->commit != nullptr) {
@@ -56,13 +50,7 @@ class Rebalances {
       if (commit.txn != kNone)
         finding.cite({scope_.journal.txns[commit.txn].commit, scope_.journal.txns[commit.txn].end});
     }
-    if (const auto reg = registers_.find({gain.group, gain.object}); reg != registers_.end()) {
-      for (const auto& [commit, cause] : reg->second.late) {
-        if (!resumes_from(scope_, gain, *commit)) continue;
-        finding.because = cause;
-        finding.cite({commit->invoke, commit->done});
-      }
-    }
+    finding.gain = &gain;
     finding.from_ns = gain.at_ns;
     finding.to_ns = gain.read_ns;
     scope_.findings.add(finding);
@@ -71,7 +59,6 @@ class Rebalances {
   Scope& scope_;
   const Registers& registers_;
   std::map<std::pair<std::uint32_t, std::uint16_t>, BoundsOf> bounds_;
-  std::vector<std::vector<Evidence::Span>> doubts_;
 };
 
 }  // namespace

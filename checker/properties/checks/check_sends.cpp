@@ -1,15 +1,12 @@
 // What became of each send.
 //
 // lost-write: acknowledged, and not in the audited log, where the audit decides: the acknowledged offset lies in what
-// the auditor read completely, or the drain reached its proven end and began after the acknowledgement. Offsets below
-// the log start were removed by retention and are not lost, unless nothing may advance the log start in this run.
+// the auditor read completely, or the drain reached its proven end and began after the acknowledgement.
 // unseen: acknowledged, not found, and the audit did not come far enough to decide. Unknown, never a violation.
 // inconsistent-offsets: under acks=all an acknowledgement names an offset below the high watermark, so the record found
 // elsewhere, or two acknowledgements for one offset, contradict it.
 // duplicate: the broker's last word on a send was OUT_OF_ORDER_SEQUENCE although the log holds the record: it refused
-// to recognise a batch it had. That is the broker's doing unless the batch it refused was another one (a client that
-// gave up some of it), or a deposed leader may have said so, whose log does lack something: clients that do not compare
-// leader epochs go back to such leaders.
+// to recognise a batch it had.
 //
 // A client that gives a record up although it was sent, and gives its sequence number to the next one, is told that the
 // broker has it already (librdkafka 2.16 after an abort): the record is lost, and the client lost it.
@@ -31,7 +28,7 @@ void place_acks(Index& index, Acks acks, Findings& findings) {
       continue;
     }
     if (acks == Acks::all) {
-      Finding finding{&kInconsistentOffsets, Cause::matrix, send.object, send.offset, send.offset, ack, value};
+      Finding finding{&kInconsistentOffsets, Symptom::plain, send.object, send.offset, send.offset, ack, value};
       findings.add(finding);
     }
     // Of several claims the one that stands takes part in the order checks.
@@ -48,29 +45,20 @@ Send* sender_at(Index& index, std::size_t object, std::int64_t offset) {
   return send.object == object && send.state != Sent::never ? &send : nullptr;
 }
 
-void check_missing(Index& index, const Partition& partition, std::uint64_t value, Send& send, bool start_fixed,
-                   bool epoch_may_be_reused, Findings& findings) {
-  Finding finding{&kLostWrite, Cause::matrix, send.object, send.offset, -1, value, history::kNoValue};
-  finding.from_ns = send.invoke_ns;
-  finding.to_ns = send.end_ns;
-  if (!start_fixed && may_be_deleted(partition, value, send.offset)) return;
+void check_missing(Index& index, const Partition& partition, std::uint64_t value, Send& send, Findings& findings) {
+  Finding finding = lost_write(value, send);
   // The write may have been acknowledged as a duplicate of the idempotent batch that is at its offset.
   const history::AuditBatch* batch = batch_at(partition, send.offset);
   const Send* there = batch != nullptr && batch->producer_id >= 0 ? sender_at(index, send.object, send.offset) : nullptr;
-  // A transaction coordinator that lost its log assigns producer epochs a second time.
-  const bool epoch_reused =
-      epoch_may_be_reused && there != nullptr && is_transactional(*batch) && there->invoke_ns <= partition.durable_again_ns;
-  if (send.invoke_ns > partition.durable_again_ns && !epoch_reused) finding.because = Cause::after_power_loss;
   // The same client gave that batch up before it sent this one.
   if (there != nullptr && there->process == send.process && there->state != Sent::ok && there->end_ns != 0 &&
-      there->end_ns <= send.invoke_ns) {
+      there->end_ns <= send.invoke_ns)
     send.flags |= kNumberReused;
-    finding.because = Cause::client_sequence;
+  if (!final_read_covers(partition, send)) {
+    finding.prop = &kUnseen;
+    finding.symptom = Symptom::unproven;
   }
-  if (final_read_covers(partition, send)) return findings.add(finding);
-  finding.prop = &kUnseen;
-  finding.because = Cause::not_drained;
-  findings.add(finding);
+  findings.add(std::move(finding));
 }
 
 // The record is in the log, but is it where the acknowledgement said?
@@ -78,7 +66,7 @@ void check_moved(const Partition& partition, std::uint64_t value, const Send& se
   if (send.offset < 0 || !partition.decides(send.offset) || partition.superseded(value, send.offset)) return;
   const std::uint64_t there = partition.value_at(send.offset);
   if (there == value) return;
-  Finding finding{&kInconsistentOffsets, Cause::matrix, send.object, send.offset, -1, value, there};
+  Finding finding{&kInconsistentOffsets, Symptom::plain, send.object, send.offset, -1, value, there};
   findings.add(finding);
 }
 
@@ -102,8 +90,7 @@ void mark_other_batches(Index& index) {
 
 }  // namespace
 
-void check_sends(Index& index, Acks acks, Findings& findings, bool start_fixed,
-                 const std::function<bool(std::uint64_t)>& epoch_may_be_reused) {
+void check_sends(Index& index, Acks acks, Findings& findings) {
   Counts& counts = index.counts;
   mark_other_batches(index);
   for (std::uint64_t value = 0; value < index.sends.size(); ++value) {
@@ -111,15 +98,8 @@ void check_sends(Index& index, Acks acks, Findings& findings, bool start_fixed,
     if (send.state == Sent::never) continue;
     const Partition& partition = index.partitions[send.object];
     const bool audited = (send.flags & kAudited) != 0;
-    if (audited && (send.flags & kOutOfOrder) != 0 && send.state != Sent::ok) {
-      const bool deposed = send.end_ns >= partition.leader_moved_ns;
-      const bool other = (send.flags & kOtherBatch) != 0;
-      const Cause because = other     ? Cause::client_sequence
-                              : deposed ? Cause::stale_refusal
-                                        : Cause::refused_held;
-      Finding finding{&kDuplicate, because, send.object, -1, -1, value, history::kNoValue};
-      findings.add(finding);
-    }
+    if (audited && (send.flags & kOutOfOrder) != 0 && send.state != Sent::ok)
+      findings.add({.prop = &kDuplicate, .symptom = Symptom::rejected, .object = send.object, .value = value});
     switch (send.state) {
       case Sent::never:
         break;
@@ -136,7 +116,7 @@ void check_sends(Index& index, Acks acks, Findings& findings, bool start_fixed,
       case Sent::ok:
         ++counts.sends_ok;
         if (!audited)
-          check_missing(index, partition, value, send, start_fixed, epoch_may_be_reused && epoch_may_be_reused(value), findings);
+          check_missing(index, partition, value, send, findings);
         else if (acks == Acks::all)
           check_moved(partition, value, send, findings);
         break;

@@ -74,7 +74,6 @@ TEST_CASE("lost-write: a power failure of all replicas does not explain the loss
   const Verdict verdict = with_log({{0, 0}});
   expect_violated(verdict, {"lost-write"});
   CHECK(verdict.find("lost-write")->violated == 1);
-  CHECK(verdict.sentence.contains("sent after the last power failure"));
 
   // The exception is a transactional write that was acknowledged as a duplicate of a transactional batch from before
   // the failure, if a transaction coordinator lost power too.
@@ -126,14 +125,9 @@ TEST_CASE("lost-write: a write acknowledged after the audit began is not the aud
   CHECK(s.judge().find("lost-write")->count == 0);
 }
 
-TEST_CASE("lost-write: what retention removed is nobody's loss") {
-  const Verdict verdict = Script().send(0, 0).send(1, 1).audit({{1, 1}}, 2, true, 0, 1).judge();
-  expect_pass(verdict);
-}
-
 TEST_CASE("lost-write: records below the log start are lost if nothing may advance it") {
   Context context;
-  context.settings.start_fixed = true;
+  context.settings.retention_ms = context.settings.retention_bytes = -1;
   expect_violated(Script().send(0, 0).send(1, 1).audit({{1, 1}}, 2, true, 0, 1).judge(context), {"lost-write"});
 }
 
@@ -145,7 +139,7 @@ TEST_CASE("rule 6: lost is what a complete final read passed, not what it did no
   const Log lacks_one{{0, 0}, {2, 2}};
   expect_violated(judged(lacks_one, 3), {"lost-write"});
   CHECK(judged({{0, 0}, {1, 1}}, 2, false).find("lost-write")->count == 0);  // late
-  expect_pass(judged({{2, 2}}, 3, true, 2));                                 // retention, or DeleteRecords
+  expect_pass(judged({{2, 2}}, 3, true, 2, {.settings = {.retention_ms = 0, .retention_bytes = -1}}));
   Context compacted;
   compacted.settings.compaction = true;
   CHECK(judged(lacks_one, 3, true, 0, compacted).find("lost-write")->violated == 0);
@@ -310,7 +304,7 @@ TEST_CASE("end-offset-regression: a later answer of the same or a higher epoch i
   const auto script = [](LeaderEpoch first, LeaderEpoch second) {
     Script s;
     s.send(0, 0).send(1, 1).end(2, first).end(1, second).audit({{0, 0}, {1, 1}}, 2, true, 0, 0, 9);
-    return s.judge();
+    return s.judge({.traces = {testing::leader(1, 1, 4), testing::leader(2, 2, 9)}});
   };
   expect_violated(script(3, 3), {"end-offset-regression"});
   expect_violated(script(3, 4), {"end-offset-regression"});
@@ -318,7 +312,7 @@ TEST_CASE("end-offset-regression: a later answer of the same or a higher epoch i
     CHECK(stale.outcome == Outcome::pass);
     CHECK_FALSE(stale.find("end-offset-regression")->checked);  // a deposed leader explains the only pair
     CHECK(stale.violations.at(0).status == Standing::allowed);
-    CHECK(stale.find("end-offset-regression")->why.find("stale") != std::string::npos);
+    CHECK(stale.allowances.at(0).kind == &kDeposedLeader);
   }
 }
 
@@ -333,7 +327,7 @@ TEST_CASE("end-offset-regression: a leader whose log did not survive may lack wh
     Script s;
     s.send(0, 0).send(1, 1).end(1, 5).send(2, 2).end(3, 6);
     s.recorder().audit(s.now(), 20, 0, 2, 2, last_written_in);
-    return s.audit({{0, 0}, {1, 1}}, 3, true, 0, 0, 4).judge().outcome;
+    return s.audit({{0, 0}, {1, 1}}, 3, true, 0, 0, 4).judge({.traces = {testing::leader(1, 1, 5), testing::leader(2, 2, 6)}}).outcome;
   };
   CHECK(outcome(6) == Outcome::pass);
   CHECK(outcome(5) == Outcome::fail);

@@ -12,28 +12,6 @@
 
 namespace ordeal::checker {
 
-bool Scope::late_request_possible(const Txn& txn) const {
-  return settings.transaction_version < 2 && txn.late_from != kNone;
-}
-
-bool Scope::left_behind(const Txn& txn, Sent state, std::uint64_t invoke_ns) const {
-  return settings.transaction_version < 2 && txn.followed && state != Sent::ok &&
-         evidence.troubled_between(invoke_ns, txn.end_ns);
-}
-
-bool Scope::left_behind(const Txn& txn) const {
-  return std::ranges::any_of(txn.sends, [&](std::uint64_t value) {
-    return left_behind(txn, index.sends[value].state, index.sends[value].invoke_ns);
-  });
-}
-
-void Scope::excuse(const Txn& txn, Finding& finding) const {
-  if (!late_request_possible(txn)) return;
-  finding.because = Cause::protocol_v1;
-  const Txn& earlier = journal.txns[txn.late_from];
-  finding.cite({earlier.commit, earlier.end});
-}
-
 bool Scope::settled(std::uint16_t object, const Txn* txn) const {
   constexpr std::uint64_t kMillisecond = 1'000'000;
   constexpr std::uint64_t kBound = 5'000'000'000;
@@ -148,7 +126,7 @@ void check_txn_parts(Scope& scope) {
     const Send& bad = scope.index.sends[parts.bad];
     const std::int64_t at = scope.journal.audited_at[parts.bad];
     Finding finding{torn ? &kTornTransaction : &kLostCommit,
-                    Cause::matrix,
+                    Symptom::plain,
                     bad.object,
                     at < 0 ? bad.offset : at,
                     -1,
@@ -156,7 +134,7 @@ void check_txn_parts(Scope& scope) {
                     parts.good};
     finding.cite({txn.commit, txn.end});
     if (torn) finding.proof.push_back(scope.index.partitions[scope.index.sends[parts.good].object].audit_end);
-    scope.excuse(txn, finding);
+    finding.txns = {scope.journal.number_of(txn)};
     finding.from_ns = txn.begin_ns;
     finding.to_ns = txn.end_ns == 0 ? txn.begin_ns : txn.end_ns;
     scope.findings.add(finding);

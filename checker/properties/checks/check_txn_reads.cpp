@@ -46,16 +46,16 @@ class Reads {
     const Txn& txn = scope_.journal.txns[number];
     const bool open = fate == Fate::open && partition.drained && r.time_ns < partition.audit_began_ns;
     if (open || (txn.commit_ns != 0 && r.time_ns < txn.commit_ns))
-      tell(&kIntermediateRead, r, object, ref, &txn, !open);
+      tell(&kIntermediateRead, r, object, ref, &txn);
   }
 
-  void tell(Prop prop, const Record& r, std::uint16_t object, RecordRef ref, const Txn* txn, bool excusable = false) {
+  void tell(Prop prop, const Record& r, std::uint16_t object, RecordRef ref, const Txn* txn) {
     if (!told_.emplace(prop, object, r.offset).second) return;
-    Finding finding{prop, Cause::matrix, object, r.offset, -1, r.value(), history::kNoValue};
+    Finding finding{prop, Symptom::plain, object, r.offset, -1, r.value(), history::kNoValue};
     finding.proof = {ref};
     finding.to_ns = r.time_ns;
     if (txn != nullptr && txn->commit.valid()) finding.proof.push_back(txn->commit);
-    if (excusable) scope_.excuse(*txn, finding);
+    if (txn != nullptr) finding.txns = {scope_.journal.number_of(*txn)};
     scope_.findings.add(finding);
   }
 

@@ -122,13 +122,13 @@ TEST_CASE("a history of another run than the trial's is refused") {
   CHECK(check(Script().send(0, 0).history(), context).error().code == Errc::corrupt);
 }
 
-TEST_CASE("without a record of faults acks=1 is given the benefit of the doubt, acks=all is not") {
+TEST_CASE("without a record of faults a loss is undecided with acks=1, and a violation with acks=all") {
   Context context;
   context.faults_known = false;
   CHECK(Script().send(0, 0).send(1, 1).audit({{0, 0}}, 2).judge(context).outcome == Outcome::fail);
   context.settings.acks = Acks::leader;
   const Verdict verdict = Script().send(0, 0).send(1, 1).audit({{0, 0}}, 2).judge(context);
-  CHECK(verdict.find("lost-write")->status == Standing::allowed);
+  CHECK(verdict.find("lost-write")->status == Standing::unknown);
 }
 
 TEST_CASE("a dropped trace matters only where promises depend on it") {

@@ -24,7 +24,7 @@ void in_log(Scope& scope, std::uint16_t object) {
       known = &batch;
       continue;
     }
-    Finding finding{&kZombieWrite, Cause::matrix, object, batch.base_offset, known->base_offset,
+    Finding finding{&kZombieWrite, Symptom::plain, object, batch.base_offset, known->base_offset,
                     partition.value_at(batch.base_offset)};
     scope.findings.add(finding);
   }
@@ -68,7 +68,7 @@ void tell(Scope& scope, const Session& newer, const Txn& txn, RecordRef asked, R
   } else if (!txn.stagings.empty()) {
     object = scope.journal.commits[txn.stagings.front()].object;
   }
-  Finding finding{&kZombieWrite, Cause::matrix, object, -1, -1, value};
+  Finding finding{&kZombieWrite, Symptom::plain, object, -1, -1, value};
   finding.proof = {scope.journal.sessions[txn.session].init_invoke,
                    scope.journal.sessions[txn.session].init_ok,
                    newer.init_invoke,

@@ -1,8 +1,6 @@
 // The checks themselves, each over one index. The header of each .cpp says what it claims and why that is sound.
 #pragma once
 
-#include <functional>
-
 #include "checker/evidence/journal.h"
 
 namespace ordeal::checker {
@@ -17,10 +15,13 @@ void check_ends(const Index& index, std::uint16_t object, Acks acks, Findings& f
 void check_batches(const Index& index, std::uint16_t object, Findings& findings);  // log-epoch-order, broken-sequence
 
 // lost-write, unseen, inconsistent-offsets, duplicate
-void check_sends(Index& index, Acks acks, Findings& findings, bool start_fixed = false,
-                 const std::function<bool(std::uint64_t value)>& epoch_may_be_reused = {});
+void check_sends(Index& index, Acks acks, Findings& findings);
 void check_send_order(const Index& index, Findings& findings);  // nonmonotonic-send, int-nonmonotonic-send
 void check_polls(const Index& index, const Journal& journal, Findings& findings);  // poll-skip, int-poll-skip
+
+inline Finding lost_write(std::uint64_t value, const Send& send) {
+  return {.prop = &kLostWrite, .object = send.object, .offset = send.offset, .value = value, .from_ns = send.invoke_ns, .to_ns = send.end_ns};
+}
 
 // Retention or compaction may have removed this record.
 inline bool may_be_deleted(const Partition& partition, std::uint64_t value, std::int64_t offset) {

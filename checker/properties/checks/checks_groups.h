@@ -20,19 +20,11 @@ struct Scope {
   Findings& findings;
   std::vector<WorkerShare>& workers;  // of a pipeline
   std::shared_ptr<const Registers> registers{};  // cached by registers_of()
+  std::function<bool(const Txn&, Prop)> protects{};  // whether no allowance could explain that violation there
 
-  // Under transaction version 1 a late request of an earlier transaction of the same epoch may meet this one: what then
-  // goes wrong is Kafka's own doing (KAFKA-17754).
-  bool late_request_possible(const Txn& txn) const;
-  // Likewise what a client gave up in this transaction may have come when the session's next one was open, and was taken
-  // along by it.
-  bool left_behind(const Txn& txn, Sent state, std::uint64_t invoke_ns) const;
-  bool left_behind(const Txn& txn) const;  // whether that applies to any of its sends
   // The drain of this partition ended so late that every open transaction had to be ended before it, and nobody found
   // that they were ended behind what the auditor read.
   bool settled(std::uint16_t object, const Txn* txn) const;
-  // Then the finding is allowed, and shows that earlier transaction.
-  void excuse(const Txn& txn, Finding& finding) const;
 };
 
 void check_txn_reads(Scope& scope);                   // aborted-transaction-read, intermediate-read

@@ -11,7 +11,7 @@ namespace {
 
 constexpr const char* kNoTransactions = "the final read found no record of a transaction";
 constexpr const char* kAllExplainable =
-    "under transaction version 1, a late request (KAFKA-17754) could explain a violation in each such transaction";
+    "a late request (KAFKA-17754) or a lost log could explain a violation in each such transaction";
 
 // How many records of the transaction the final read found in transactional batches.
 std::size_t records_in_log(const Scope& scope, const Txn& txn) {
@@ -21,15 +21,15 @@ std::size_t records_in_log(const Scope& scope, const Txn& txn) {
   }));
 }
 
-// `none` is the reason if no transaction is suitable. If a late request did cause an anomaly, the row reports that as
+// `none` is the reason if no transaction is suitable. If an allowance did explain an anomaly, the row reports that as
 // allowed, which is no claim that the property held.
 template <class Predicate>
 std::string unless_accountable(const Scope& scope, Prop prop, Predicate suitable, const char* none) {
-  if (scope.findings.of(prop).version > 0) return {};
+  if (scope.findings.of(prop).allowed > 0) return {};
   bool found = false;
   for (const Txn& txn : scope.journal.txns) {
     if (!suitable(txn)) continue;
-    if (!scope.late_request_possible(txn)) return {};
+    if (scope.protects(txn, prop)) return {};
     found = true;
   }
   return found ? kAllExplainable : none;
@@ -50,7 +50,8 @@ bool has_adjacent_transactions(const Scope& scope, const Partition& partition) {
     if (number == kNone || scope.index.sends[value].object != batch.object) continue;
     const std::uint32_t before = std::exchange(previous.try_emplace(batch.producer_id, number).first->second, number);
     const Txn& txn = scope.journal.txns[number];
-    if (before != number && (scope.journal.txns[before].session != txn.session || !scope.late_request_possible(txn)))
+    if (before != number &&
+        (scope.journal.txns[before].session != txn.session || scope.protects(txn, &kFusedTransactions)))
       return true;
   }
   return false;
@@ -127,9 +128,7 @@ std::string adjacent_transactions(const Scope& scope) {
   if (std::ranges::none_of(partitions, has_transactional_batch)) return kNoTransactions;
   if (std::ranges::any_of(partitions, [&](const Partition& one) { return has_adjacent_transactions(scope, one); }))
     return {};
-  const auto aborted = [&](const Txn& txn) {
-    return txn.ended == Ended::aborted && records_in_log(scope, txn) > 0 && !scope.left_behind(txn);
-  };
+  const auto aborted = [&](const Txn& txn) { return txn.ended == Ended::aborted && records_in_log(scope, txn) > 0; };
   return unless_accountable(
       scope, &kFusedTransactions, aborted,
       "no partition has a transaction that must stay aborted, or two transactions of one producer that must stay "

@@ -106,7 +106,7 @@ TEST_CASE("coverage: end offsets without a leader epoch prove nothing") {
   GrowingScript script;
   script.send(0, 0);
   CHECK(why_not(script, "end-offset-regression") == Contains("no client"));
-  script.end(1, kNoEpoch).end(0, kNoEpoch);
+  script.end(1, kNoEpoch).end(1, kNoEpoch);
   CHECK(why_not(script, "end-offset-regression") == Contains("no leader epoch"));
   script.end(1, 3).end(1, 3);
   CHECK(why_not(script, "end-offset-regression") == "checked");
@@ -161,17 +161,6 @@ TEST_CASE("coverage: a known difference of transaction version 1 that covers eve
     context.faults = {fault(1, "fault.begin", "f1", {{"kind", "proc.pause"}, {"verified", true}})};
     CHECK(why_not(script, name, context) == Contains("KAFKA-17754"));
   }
-}
-
-TEST_CASE("coverage: an abort that a late send can undo does not show that transactions stay separate") {
-  GrowingScript script;
-  script.init(1).begin(0).put(0, 0, 0, 0).recorder().send_invoke(script.now(), 1, 0, 1, 0);
-  script.later(1).finish(0, false).begin(1).finish(1);
-  script.audit({{0, 0}}, 2).data(0, 0, 0).marker(false, 1, 0);
-  Context context = eos(1);
-  CHECK(why_not(script, "fused-transactions", context) == "checked");
-  context.faults = {fault(1, "fault.begin", "f1", {{"kind", "proc.pause"}, {"verified", true}})};
-  CHECK(why_not(script, "fused-transactions", context) == Contains("must stay aborted"));
 }
 
 TEST_CASE("coverage: copies of the records of two transactions are not two transactions") {
@@ -246,7 +235,7 @@ TEST_CASE("a fault of client hosts does not explain a stale committed offset") {
     context.faults = {fault(1, "fault.begin", "f1", {{"kind", "proc.pause"}, {"targets", {host}}, {"verified", true}})};
     return offset_after_fault(3, context);
   };
-  CHECK(paused("n1") == Standing::allowed);
+  CHECK(paused("n1") == Standing::unknown);  // no trace shows whether the coordinator changed
   CHECK(paused("c1") == Standing::violated);
 }
 

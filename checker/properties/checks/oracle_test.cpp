@@ -185,7 +185,8 @@ TEST_CASE("lost, duplicate and order counts equal those of definitions on random
   std::uint64_t lost = 0, duplicates = 0, reordered = 0, overtaken = 0;
   for (int round = 0; round < 3000; ++round) {
     const Small small = draw(random);
-    const auto verdict = check(record(small), Context{}, {.max_witnesses = 4, .threads = 1});
+    const auto verdict = check(record(small), {.settings = {.idempotence = false, .retries = false, .retention_ms = 0, .retention_bytes = -1}},
+                               {.max_witnesses = 4, .threads = 1});
     REQUIRE(verdict);
     CAPTURE(round);
     REQUIRE_FALSE(disagreed(*verdict));

@@ -11,7 +11,6 @@
 #include "checker/properties/checks/register.h"
 
 #include <algorithm>
-#include <span>
 
 #include "checker/evidence/sort.h"
 #include "checker/properties/witness.h"
@@ -46,17 +45,9 @@ bool fenced(const Scope& scope, const OffsetCommit& commit) {
   return why != errors.end() && is_fencing(why->second.class_name);
 }
 
-// A client retries by itself, so the response may be that of a second request, while a fault still holds the first. The
-// fault may be aimed at any API, because the requests behind a held one wait too.
-bool may_have_late_copy(const Scope& scope, const OffsetCommit& commit) {
-  return commit.state == Sent::ok && may_have_retried(scope, commit) &&
-         scope.evidence.requests_held_between(commit.invoke_ns, commit.end_ns - kSoonestRetryNs);
-}
-
 void add_staged(const Scope& scope, std::uint32_t at, Register& into) {
   const OffsetCommit& commit = scope.journal.commits[at];
   const Txn& txn = scope.journal.txns[commit.txn];
-  if (may_be_committed_later(scope, commit)) into.late.push_back({&commit, Cause::protocol_v1});
   if (txn.ended == Ended::aborted || replaced(scope, txn, at)) return;
   const bool whole = scope.journal.closed[txn.file];
   if (txn.commit_ns == 0 && whole) return;
@@ -103,7 +94,6 @@ Registers build_registers(const Scope& scope) {
       Write write{commit.offset, commit.invoke_ns, commit.end_ns, commit.state == Sent::ok, false, &commit};
       if (commit.state == Sent::open && !fenced(scope, commit)) write.end_ns = kForever;
       reg.writes.push_back(write);
-      if (may_have_late_copy(scope, commit)) reg.late.push_back({&commit, Cause::late_commit});
     }
   }
   for (const OffsetAnswer& answer : scope.journal.answers)
@@ -126,16 +116,6 @@ const Registers& registers_of(Scope& scope) {
 
 bool may_have_retried(const Scope& scope, const OffsetCommit& commit) {
   return commit.end_ns > commit.invoke_ns + kSoonestRetryNs && scope.evidence.troubled_between(commit.invoke_ns, commit.end_ns);
-}
-
-bool may_be_committed_later(const Scope& scope, const OffsetCommit& commit) {
-  const Txn& txn = scope.journal.txns[commit.txn];
-  const auto may_commit = [&](const Txn& later) {
-    return later.session == txn.session && (later.ended != Ended::aborted || scope.late_request_possible(later));
-  };
-  const bool copy_left = scope.settings.transaction_version < 2 && may_have_late_copy(scope, commit);
-  return (copy_left || scope.left_behind(txn, commit.state, commit.invoke_ns)) &&
-         std::ranges::any_of(std::span(scope.journal.txns).subspan(commit.txn + 1), may_commit);
 }
 
 std::optional<std::int64_t> first_skipped(const Scope& scope, const Gain& gain, std::int64_t from) {

@@ -17,15 +17,8 @@ struct Write {
   const Session* taken = nullptr;  // without an answer: who took its transactional id over
 };
 
-// A request that may have taken effect long after its client had moved on, which Kafka allows.
-struct LateCommit {
-  const OffsetCommit* commit = nullptr;
-  Cause cause = Cause::late_commit;
-};
-
 struct Register {
   std::vector<Write> writes;  // by invocation
-  std::vector<LateCommit> late;
   std::vector<const OffsetAnswer*> answers;
   bool complete = true;  // every writer's file is whole
 };
@@ -34,8 +27,6 @@ const Registers& registers_of(Scope& scope);
 
 // Whether the client may have sent the request of this commit more than once.
 bool may_have_retried(const Scope& scope, const OffsetCommit& commit);
-// Whether a later transaction of the same producer may have committed a late request for this offset.
-bool may_be_committed_later(const Scope& scope, const OffsetCommit& commit);
 
 // The first record at or after `from` that the member could have read before its first one.
 std::optional<std::int64_t> first_skipped(const Scope& scope, const Gain& gain, std::int64_t from);

@@ -92,12 +92,12 @@ Explanation UnseenDeliveries::explain(const Unsettled& record) const {
       std::ranges::count_if(lost_, [&](const LostFetch& lost) { return lost.to_ns >= record.since_ns; }) >= lacking;
   if (verified.deliveries < lacking && !displaced && !unbounded(record.since_ns, until_ns)) {
     // An overloaded broker makes a fetch time out now and then without any fault, and such a client does not report it.
-    if (near_limit && !queue_->losses_reported) return {Cause::unknown_losses};
-    return {Cause::matrix, verified.overtaken_by};
+    if (near_limit && !queue_->losses_reported) return {Symptom::unproven};
+    return {Symptom::plain, verified.overtaken_by};
   }
   if (near_limit || (queue_->losses_reported && bound(record, Locks::expire_on_time).deliveries >= lacking))
-    return {Cause::unseen_deliveries};
-  return {Cause::unknown_losses};
+    return {Symptom::unseen_deliveries};
+  return {Symptom::unproven};
 }
 
 }  // namespace ordeal::checker

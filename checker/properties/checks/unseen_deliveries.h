@@ -28,8 +28,8 @@ struct Unsettled {
 };
 
 struct Explanation {
-  // matrix: unseen deliveries cannot explain it. unseen_deliveries: they do. unknown_losses: the history does not show.
-  Cause cause = Cause::matrix;
+  // plain: unseen deliveries cannot explain it. unseen_deliveries: they do. unproven: the history does not show.
+  Symptom cause = Symptom::plain;
   const Acquisition* overtaken_by = nullptr;  // a delivery that shows that the record was gone by then, if there is one
 };
 

@@ -148,6 +148,7 @@ class Python:
 
 
 ADAPTERS = {"java": Java(), "python": Python()}
+DELIVERY_TIMEOUT_MS = {"librdkafka": 300_000, "python": 300_000, "java": 120_000}  # the defaults of the libraries
 CHOICES = (*BUILT_IN, *ADAPTERS)
 
 

@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from ordeal import paths
+from ordeal.arguments import seconds_in
 from ordeal.config import plans
 from ordeal.errors import HARNESS, USAGE, OrdealError, meant, usage
 
@@ -90,6 +91,7 @@ class Scenario:
             "clients": self.read["clients"],
             "faults": [*self.read.get("faults", []), *requests],
             "unclean": unclean,
+            "retention": [part for part in parts if "retention.ms" in part or "retention.bytes" in part],
         }
 
 
@@ -139,6 +141,13 @@ def topic_changes(plan: dict[str, Any]) -> list[dict[str, str]]:
         if part.get("do") == "partition.elect" and params.get("unclean"):
             found.append({"unclean.leader.election.enable": "true"})
     return found
+
+
+def clock_shift_s(steps: object, time_s: float) -> float:
+    """Returns the sum of all jumps and drifts in a plan or a script."""
+    parts = list(_mappings(steps))
+    jumps = sum(seconds_in(part["offset"]) for part in parts if isinstance(part.get("offset"), str))
+    return jumps + time_s * sum(abs(float(part.get(key, 0))) for part in parts for key in ("ppm", "drift_ppm")) / 1e6
 
 
 def _mappings(part: object) -> Iterator[dict[str, Any]]:

@@ -61,6 +61,7 @@ class Spec:
     command: str = ""
     until_checked: list[str] | None = None  # the properties that --until-checked names
     steps: list[str] = field(default_factory=list)  # the ids of the steps that it waits for
+    clock_shift_s: float = 0  # how far the faults can move a clock
 
     @property
     def all_faults(self) -> list[str]:

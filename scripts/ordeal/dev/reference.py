@@ -122,6 +122,7 @@ def pages(commands: list[Command]) -> dict[Path, str]:
         "parameters": catalog.PARAMETERS,
         "plans": catalog.builtin_plans(),
         "areas": _property_areas(),
+        "allowances": catalog.printed_table("ordeal-check", "--allowances"),
         "app_properties": app_properties.ALL,
         "sets": json.loads(GUARANTEE_RULES.read_text(encoding="utf-8"))["sets"],
     }

@@ -18,6 +18,7 @@ from ordeal.injection import security
 from ordeal.injection.delegate import Injector
 from ordeal.terminal import Terminal
 
+INTERNAL_TOPICS = ("__consumer_offsets", "__transaction_state", "__share_group_state")
 WATCH_FOLDER = "watch"  # under nodes/: where the watcher's trace stands, so that whoever reads traces finds it
 STATE = "state.jsonl"
 WATCH_EVERY_MS = 100
@@ -206,6 +207,8 @@ class Target:
         declared = [one for side in ("inputs", "outputs") for one in (self.spec.app or {}).get(side, ())]
         of_app = [one["topic"] for one in declared if not one.get("feed") and not one.get("command")]  # those two are not topics
         topics = [*workloads.find(self.spec.workload).topics(self.spec), *of_app]
+        if self.spec.workload != "log" or self.spec.script:
+            topics += INTERNAL_TOPICS
         return {"nodes": [self.watched(n) for n in self.nodes()], "topics": topics, "interval_ms": WATCH_EVERY_MS}
 
     def watchers(self, run: Path) -> list[dict]:

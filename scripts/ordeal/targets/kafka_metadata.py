@@ -20,7 +20,7 @@ FOLDER = "__cluster_metadata-0"
 HEADER_SIZE = batches.HEAD.size + batches.BODY.size
 TOPIC, PARTITION, PARTITION_CHANGE, REMOVE_TOPIC = 2, 3, 5, 9
 NO_LEADER, NO_LEADER_CHANGE = -1, -2
-OF_PARTITIONS = ("partition.leader", "partition.follower", "partition.isr", "trace.dropped")
+OF_PARTITIONS = ("partition.leader", "partition.follower", "partition.isr", "trace.dropped", "internal.leader", "internal.isr", "internal.dropped")
 
 
 class Reader(primitives.Reader):
@@ -178,6 +178,14 @@ def whole_log(data_folders: list[Path]) -> bytes:
     return max(found, key=len)
 
 
+def of_topics(rows: list[dict], topics) -> list[dict]:
+    """Leaves out the events of other topics, and names those of internal topics as the watcher does."""
+    internal = {"partition.leader": "internal.leader", "partition.isr": "internal.isr"}
+    wanted = (row for row in rows if "topic" not in row or row["topic"] in topics)
+    named = (row | {"k": internal.get(row["k"])} if row.get("topic", "").startswith("__") else row for row in wanted)
+    return [row for row in named if row["k"]]
+
+
 def complete(trace: Path, data_folders: list[Path]) -> None:
     """Puts what the log says of partitions in the place of what the watcher saw; what it saw is kept beside it."""
     seen = [json.loads(line) for line in trace.read_text().splitlines() if line.endswith("}")]
@@ -190,7 +198,7 @@ def complete(trace: Path, data_folders: list[Path]) -> None:
     until = max(row["t"] for row in seen)
     told = [{"t": row["w"] * 1_000_000 + ahead, **row} for row in rows_of(whole_log(data_folders))]
     wanted = {row.get("topic") for row in seen if row.get("topic")}
-    told = [row for row in told if row["topic"] in wanted]
+    told = of_topics(told, wanted)
     rows = [row for row in seen if row.get("k") not in OF_PARTITIONS] + [row for row in told if row["t"] <= until]
     trace.rename(trace.with_name("seen.jsonl"))
     rows.sort(key=lambda row: row["t"])

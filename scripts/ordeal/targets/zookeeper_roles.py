@@ -37,7 +37,7 @@ class Roles:
             except (ValueError, KeyError, TypeError) as error:
                 raise OrdealError(f"znode {change.path} is not in Kafka's format at zxid {transaction.zxid:#x}: {error!r}") from error
         rows, self._image.rows = self._image.rows, []
-        return [row for row in rows if "topic" not in row or row["topic"] in self._traced]
+        return kafka_metadata.of_topics(rows, self._traced)
 
     def state(self) -> dict[str, Row]:
         """Returns the cluster as the functions of scripts see it (docs/formats/nemesis.md)."""

@@ -3,6 +3,7 @@
 from typing import Any
 
 from ordeal.terminal import seconds
+from ordeal.trial.outcome import demote
 
 Row = dict[str, Any]
 NAME = "unavailable"
@@ -47,9 +48,9 @@ def apply_limit(verdict: Row, measured: Row, limit_s: float) -> None:
     verdict["properties"].append(row | {"first_violation": len(verdict["violations"]) if too_long else None})
     verdict["violations"] += [_violation(outage, limit) for outage in too_long[:EXAMPLES]]
     if too_long:
-        demote(verdict, "fail", f"{NAME}: {describe(too_long[0])} (guaranteed: at most {limit})", "")
+        demote(verdict, "fail", f"{NAME}: {describe(too_long[0])} (guaranteed: at most {limit})")
     elif unchecked:
-        demote(verdict, "unknown", f"{NAME} was not checked: {unchecked}", "inconclusive: ")
+        demote(verdict, "unknown", f"{NAME} was not checked: {unchecked}")
 
 
 def _why_unchecked(measured: Row) -> str:
@@ -74,10 +75,3 @@ def _violation(outage: Row, limit: str) -> Row:
         "trace": [],
     }
     return found | {key: outage[key] for key in ("faults", "from_ns", "to_ns")}
-
-
-def demote(verdict: Row, outcome: str, reason: str, prefix: str) -> None:
-    if verdict["verdict"] in ("fail", outcome):
-        verdict["reasons"].append(reason)
-    else:
-        verdict.update(verdict=outcome, sentence=prefix + reason, reasons=[reason, *verdict["reasons"]])

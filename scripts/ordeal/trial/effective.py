@@ -5,6 +5,7 @@ and of several brokers the weakest.
 """
 
 from ordeal.config.spec import PAGE_CACHE, Spec
+from ordeal.trial import retention
 
 _OF_TOPIC = ("min.insync.replicas", "unclean.leader.election.enable", "cleanup.policy", "retention.ms", "retention.bytes")
 
@@ -20,7 +21,7 @@ def settings(spec: Spec, read_back: dict | None) -> dict:
     flushes = [broker.get("log.flush.interval.messages", PAGE_CACHE) for broker in read_back["brokers"].values()] + [topic.get("flush.messages", PAGE_CACHE)]
     return intended | {key: topic[key] for key in _OF_TOPIC if key in topic} | {
         "replication.factor": read_back["replication"].get(spec.topic, spec.rf), "log.flush.interval.messages": max(flushes, key=int)} | _of_all_topics(spec, read_back) | (
-        {"log.start.fixed": "true"} if _log_start_is_fixed(spec, read_back) else {})
+        {"log.start.fixed": "true"} if _log_start_is_fixed(spec, read_back) else {}) | retention.limits(spec, list(read_back["topics"].values()))
 
 
 def _log_start_is_fixed(spec: Spec, read_back: dict) -> bool:
@@ -37,7 +38,7 @@ def _of_all_topics(spec: Spec, read_back: dict) -> dict:
     """Where a scenario or plan brings topics of its own, or changes their settings, the weakest counts, as in a simulated world."""
     load, topics = spec.workload_extra, list(read_back["topics"].values())
     if not topics or ("topics" not in load and not spec.topic_changes):
-        return {}
+        return {"record.keys": load.get("keys", "none")} if spec.workload == "log" or "keys" not in load else {}
     topics += [topic | change for topic in topics for change in spec.topic_changes]
     found = {"replication.factor": min(read_back["replication"].values(), default=spec.rf),
              "min.insync.replicas": min((t.get("min.insync.replicas", str(spec.min_isr)) for t in topics), key=int)}

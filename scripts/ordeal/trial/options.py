@@ -144,7 +144,8 @@ def resolve(arguments) -> Spec:
         workload_extra={k: v for k, v in workload.items() if k not in PLAN_WORKLOAD},
         keep=arguments.keep, fail_fast=arguments.fail_fast, out=arguments.out, workload=work.name, order=str(chosen["order"]), workers=int(chosen["workers"]))
     spec.conditions = scenarios.has_conditions(plan)
-    spec.needs_zookeeper = scenarios.names_zookeeper([plan.get("steps"), plan.get("random"), scenario and scenario.read.get("script")])
+    steps = [plan.get("steps"), plan.get("random"), scenario and scenario.read.get("script")]
+    spec.needs_zookeeper, spec.clock_shift_s = scenarios.names_zookeeper(steps), scenarios.clock_shift_s(steps, time_s)
     if spec.conditions and not targets.find(target).plays_scenarios():
         raise usage(f"plan {plan_name}: conditions are not supported with --target {target}: they need brokers that the trial starts and can inspect",
                     "wait for an event instead, or use --target ordeal or kafka")

@@ -14,6 +14,7 @@ from ordeal.errors import HARNESS, USAGE, VERDICT_CODES, OrdealError, usage
 from ordeal.reports.files import unlinked
 from ordeal.terminal import Terminal, seconds
 from ordeal.trial import availability
+from ordeal.trial.outcome import demote
 
 COLOURS = {"pass": "green", "fail": "red", "unknown": "yellow"}
 STORY_WIDTH = 100
@@ -35,7 +36,7 @@ def judge(folder: Path, promise: str | None = None) -> int:
     found = _with_application(folder, None if app_promise else promise, app_promise) if has_app else of_cluster(folder, promise)
     for name, why in unchecked(found, _until_checked(folder)).items():
         if (reason := f"{name} was not checked: {why}") not in found["reasons"]:
-            availability.demote(found, "unknown", reason, "inconclusive: ")
+            demote(found, "unknown", reason)
     if limit_s := _limit_s(folder):
         availability.apply_limit(found, availability_of(folder), limit_s)
     _replace(folder / "verdict.json", found)
@@ -179,6 +180,8 @@ def _details(kind: str, verdict: dict) -> list[str]:
     allowed = [p for p in verdict.get("properties", []) if p.get("status") == "allowed" and p.get("count")]
     if allowed:
         lines.append("observed, but allowed by the configuration: " + ", ".join(f"{p['count']} {p['name']}" for p in allowed))
+    if kind == "pass" and "app" not in (verdict.get("counts") or {}) and (protected := verdict.get("protection", {}).get("sentence")):
+        lines.append(protected)
     lines += [f"not checked: {', '.join(names)} ({why})" for why, names in not_checked(verdict.get("properties", [])).items()]
     if app := (verdict.get("counts") or {}).get("app"):
         lost, doubled, reordered = app_tally(verdict)

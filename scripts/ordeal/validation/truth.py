@@ -151,6 +151,7 @@ def measured(row: dict, folder: Path) -> dict:
                  "found": {name: {"promised": p.get("promised"), "because": p.get("why"), "count": p.get("count", 0)} for name, p in rows.items()},
                  "violated": [p["name"] for p in declared["properties"] if p.get("status") == "violated"],
                  "allowed": {p["name"]: p["count"] for p in declared["properties"] if p.get("status") == "allowed" and p.get("count")},
+                 "writes": declared.get("protection", {}).get("writes"),
                  "sends": {k: counts.get(f"sends_{k}", 0) for k in ("ok", "info", "fail")}, "drained": counts.get("partitions_drained", 0)}
     broken = [name for name, found in row["found"].items() if found["count"]]
     if exit_code == PASS and broken:
@@ -181,6 +182,8 @@ def _compared(row: dict) -> tuple[str, str]:
         found, words = row["found"][ask["property"]], WORDS[ask["property"]]
         if ask["promised"] == "promised" and found["promised"] != "promised":
             return DIFFERS, f"the configuration should guarantee that no record is {words}, but the checker reports '{found['promised']}' ({found['because']})"
+        if ask["promised"] == "promised" and (writes := row.get("writes")) and writes["protected"] < writes["total"]:
+            return DIFFERS, f"the checker would have allowed the loss of {writes['total'] - writes['protected']} writes"
         if ask["seen"] == NONE and found["count"]:
             return DIFFERS, f"{found['count']} are {words}"
         if ask["seen"] == FOUND and not found["count"]:

@@ -9,6 +9,7 @@ import queue
 from confluent_kafka import KafkaError, KafkaException, Producer
 from consumer import places
 from host import Host, Stuck
+from resets import ResetLog
 from settings import properties
 from speech import decoded, say
 
@@ -27,7 +28,7 @@ class ProducerHost(Host):
         self.fatal = self.stuck = False
         self.refused = False  # produce() has rejected a record of this transaction
         self.members: queue.SimpleQueue = queue.SimpleQueue()  # that offsets are sent for, in the order of the commands
-        self.producer = Producer(properties(config, consumer=False) | {"error_cb": self.on_error})
+        self.producer = Producer(ResetLog(number).added_to(properties(config, consumer=False)) | {"error_cb": self.on_error})
 
     def perform(self, command: dict) -> None:
         what = command["cmd"]

@@ -8,6 +8,7 @@
 #include "broker/wire/error_codes.h"
 #include "workloads/client/native/fetch_session.h"
 #include "workloads/client/native/legacy_messages.h"
+#include "workloads/client/native/marker.h"
 
 namespace ordeal::client {
 
@@ -400,8 +401,7 @@ bool is_abort(const wire::BatchView& batch) {
   wire::Record record;
   const auto more = reader->next(record);
   if (!more || !*more) return false;  // compaction may leave an empty control batch
-  const auto marker = wire::parse_control_record(record);
-  return marker && marker->type == static_cast<std::int16_t>(wire::ControlType::abort);
+  return marker_type(record) == wire::ControlType::abort;
 }
 
 }  // namespace

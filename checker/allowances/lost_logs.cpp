@@ -1,0 +1,182 @@
+// Matches anomalies with the events in which a log lost records. An event explains only what began before it ended.
+#include "checker/allowances/causes.h"
+#include "checker/allowances/log_losses.h"
+#include "checker/evidence/power_loss.h"
+#include "checker/properties/checks/checks.h"
+
+namespace ordeal::checker {
+namespace {
+
+class LostLogs final : public Causes {
+ public:
+  explicit LostLogs(Scope& run) : Causes(run) {
+    for (const Partition& partition : index.partitions) {
+      std::vector<LogLoss>& losses = of_data_.emplace_back(log_losses(partition.name, settings, evidence, index.t0_ns));
+      narrow(partition, losses);
+    }
+    if (journal.has_txns) add_topic(kTransactionsTopic, of_transactions_);
+    if (journal.has_groups || journal.has_queues) add_topic(kOffsetsTopic, of_groups_);
+    if (journal.has_queues && !evidence.partitions_of(kShareStateTopic).empty())
+      add_topic(kShareStateTopic, of_groups_);
+  }
+
+  Allowance* match(Finding& anomaly) override {
+    if (anomaly.prop == &kLostWrite) return match_write(anomaly);
+    const std::uint64_t origin_ns = origin_of(anomaly);
+    Allowance* best = nullptr;
+    const auto consider = [&](std::vector<LogLoss>& losses, std::int64_t offset = -1) {
+      for (LogLoss& loss : losses) {
+        if (best != nullptr && best->observed) return;
+        if (!loss.committed || (anomaly.prop == &kUnsafeMove && loss.allowance.kind != &kDiskCorruption)) continue;
+        if (origin_ns <= loss.allowance.to_ns || (offset >= 0 && offset <= highest_offset(anomaly.object, loss)))
+          best = &loss.allowance;
+      }
+    };
+    if (depends_on_own_log(anomaly)) consider(of_data_[anomaly.object], remembered_offset(anomaly));
+    if (anomaly.prop->needs == &Journal::has_pipeline || anomaly.prop == &kTornTransaction)
+      for (std::vector<LogLoss>& losses : of_data_) consider(losses);
+    if (depends_on_groups(anomaly)) consider(of_groups_);
+    if (!depends_on_transactions(anomaly) || of_transactions_.empty()) return best;
+    consider(of_transactions_);
+    if (best != nullptr) return best;
+    const Allowance& first = of_transactions_.front().allowance;
+    return stored({.kind = first.kind,
+                   .cause = first.cause + ", so producer epochs may have been assigned twice",
+                   .observed = false,
+                   .where = first.where});
+  }
+
+  [[nodiscard]] bool exposes_writes(std::uint16_t object) const override { return !of_data_[object].empty(); }
+
+ private:
+  // If no trace names the topic, one partition with unknown replicas stands for all.
+  void add_topic(const std::string& topic, std::vector<LogLoss>& out) const {
+    std::vector<TopicPartition> partitions = evidence.partitions_of(topic);
+    if (partitions.empty()) partitions.push_back({topic, 0});
+    for (const TopicPartition& partition : partitions)
+      for (LogLoss& loss : log_losses(partition, settings, evidence, index.t0_ns)) {
+        loss.allowance.from_ns = 0;
+        out.push_back(std::move(loss));
+      }
+  }
+
+  // Between two elections, all acknowledged writes are in one log, and a truncation removes a suffix of it. So each
+  // election explains the writes since the previous one that are above the last survivor. A page cache or a corrupt
+  // disk can leave holes instead.
+  void narrow(const Partition& partition, std::vector<LogLoss>& losses) const {
+    const bool holes =
+        (!settings.fsync && std::ranges::any_of(evidence.faults(), is_power_failure)) ||
+        std::ranges::any_of(losses, [](const LogLoss& loss) { return loss.allowance.kind == &kDiskCorruption; });
+    const auto observed = std::ranges::find_if(losses, [](const LogLoss& loss) { return !loss.allowance.observed; });
+    for (std::size_t at = 0; at < partition.ack.size() && !holes && observed != losses.begin(); ++at) {
+      const Send* send = send_of(partition.ack[at]);
+      if (send == nullptr || (partition.seen[at] & kSlotAudited) == 0 || !stands(partition, partition.ack[at], *send))
+        continue;
+      const auto next = std::partition_point(
+          losses.begin(), observed, [&](const LogLoss& loss) { return loss.allowance.to_ns < send->invoke_ns; });
+      if (next != observed && send->end_ns < next->allowance.from_ns) next->allowance.from_offset = send->offset + 1;
+    }
+    std::uint64_t previous_ns = 0;
+    for (LogLoss& loss : losses) {
+      if (holes || !loss.allowance.observed) previous_ns = 0;
+      std::swap(previous_ns, loss.allowance.from_ns);
+    }
+  }
+
+  Allowance* match_write(const Finding& lost) {
+    std::uint64_t sent_ns = lost.from_ns;
+    // With a producer epoch that was assigned twice, the write can be acknowledged as a duplicate of an old batch.
+    if (!of_transactions_.empty() && journal.txn_of_value(lost.value) != kNone) {
+      const history::AuditBatch* batch = batch_at(partition_of(lost), lost.offset);
+      const Send* there = send_of(partition_of(lost).value_at(lost.offset));
+      if (batch != nullptr && there != nullptr && is_transactional(*batch))
+        sent_ns = std::min(sent_ns, there->invoke_ns);
+    }
+    for (LogLoss& loss : of_data_[lost.object]) {
+      const bool in_suffix = lost.offset < 0 || sent_ns < lost.from_ns || loss.allowance.covers(lost.offset);
+      if (in_suffix && loss.allowance.overlaps(sent_ns, lost.to_ns)) return &loss.allowance;
+    }
+    return nullptr;
+  }
+
+  // When the earliest operation began that the anomaly involves. Order rests on the state that the previous write left.
+  std::uint64_t origin_of(const Finding& anomaly) {
+    // What was forgotten is the newer commit, not the older one that the fetch returned.
+    if (anomaly.answer != nullptr && anomaly.refs[0].valid()) return index.record(anomaly.refs[0]).time_ns;
+    std::uint64_t origin_ns = anomaly.from_ns == 0 ? kForever : anomaly.from_ns;
+    for (const std::uint64_t value : {anomaly.value, anomaly.other_value}) {
+      const Send* send = send_of(value);
+      if (send == nullptr) continue;
+      origin_ns =
+          std::min(origin_ns, is_send_order(anomaly.prop) && exposes_writes(anomaly.object) ? last_written_ns(*send)
+                                                                                            : send->invoke_ns);
+      if (const std::uint32_t txn = journal.txn_of_value(value); txn != kNone)
+        origin_ns = std::min(origin_ns, journal.txns[txn].begin_ns);
+    }
+    for (const auto refs : {std::span<const RecordRef>(anomaly.refs), std::span<const RecordRef>(anomaly.proof)})
+      for (const RecordRef& ref : refs)
+        if (ref.valid()) origin_ns = std::min(origin_ns, index.record(ref).time_ns);
+    return origin_ns;
+  }
+
+  // Groups and producer state remember offsets, even after the log has reused them for later records.
+  [[nodiscard]] std::int64_t remembered_offset(const Finding& anomaly) const {
+    if (anomaly.prop == &kBrokenSequence || anomaly.prop == &kZombieWrite) return anomaly.other_offset;
+    return depends_on_groups(anomaly) || anomaly.prop == &kHangingTransaction ? anomaly.offset : -1;
+  }
+
+  // How long the log can have been at the event.
+  std::int64_t highest_offset(std::uint16_t object, const LogLoss& loss) {
+    const auto [known, fresh] = highest_.try_emplace(&loss, -1);
+    if (!fresh) return known->second;
+    std::int64_t unacknowledged = 0;
+    for (const Send& send : index.sends) {
+      if (send.object != object || send.state == Sent::never || send.invoke_ns > loss.allowance.to_ns) continue;
+      known->second = std::max(known->second, send.offset);
+      unacknowledged += send.offset < 0 || send.end_ns > loss.allowance.to_ns ? 1 : 0;
+    }
+    return known->second += unacknowledged;
+  }
+
+  [[nodiscard]] bool is_group_position(Prop prop) const {
+    return index.has_gains && is_one_of(prop, {&kPollSkip, &kNonmonotonicPoll});
+  }
+  static bool is_share_state(Prop prop) { return prop->needs == &Journal::has_queues && prop != &kDeliveryLimit; }
+
+  [[nodiscard]] bool depends_on_own_log(const Finding& anomaly) const {
+    const Prop prop = anomaly.prop;
+    if (prop == &kDuplicate) return anomaly.symptom == Symptom::rejected || has_lost_copy(index, anomaly);
+    // A leader without state for a producer accepts any of its batches first (KAFKA-14359). A deleted record may have
+    // been lost before.
+    if (is_send_order(prop))
+      return (settings.idempotence && !settings.one_in_flight) || partition_of(anomaly).removed(anomaly.offset);
+    return is_one_of(prop, {&kVanishedRead, &kInconsistentOffsets, &kRealTimeOrder, &kEndOffsetRegression,
+                            &kBrokenSequence, &kUnsafeMove}) ||
+           prop->needs == &Journal::has_txns || prop->needs == &Journal::has_pipeline || is_share_state(prop) ||
+           is_group_position(prop);
+  }
+
+  [[nodiscard]] bool depends_on_groups(const Finding& anomaly) const {
+    const Prop prop = anomaly.prop;
+    return prop->needs == &Journal::has_groups || prop->needs == &Journal::has_members ||
+           prop->needs == &Journal::has_pipeline || is_share_state(prop) || is_group_position(prop) ||
+           prop == &kZombieWrite;
+  }
+
+  // A partition hides aborted records by its own markers, whatever the coordinator has forgotten.
+  static bool depends_on_transactions(const Finding& anomaly) {
+    const Prop prop = anomaly.prop;
+    return (prop->needs == &Journal::has_txns && prop != &kAbortedTransactionRead) ||
+           prop->needs == &Journal::has_pipeline || prop == &kCommittedOffsetRegression || anomaly.gain != nullptr;
+  }
+
+  std::vector<std::vector<LogLoss>> of_data_;  // per partition
+  std::vector<LogLoss> of_groups_, of_transactions_;
+  std::map<const LogLoss*, std::int64_t> highest_;
+};
+
+}  // namespace
+
+std::unique_ptr<Causes> lost_logs(Scope& scope) { return std::make_unique<LostLogs>(scope); }
+
+}  // namespace ordeal::checker

@@ -1,0 +1,168 @@
+#include <doctest/doctest.h>
+
+#include "checker/allowances/allowances_test.h"
+
+namespace ordeal::checker::testing {
+namespace {
+
+// Writes 0 to 3 are sent at seconds 1, 2, 7 and 8, and one of them is missing.
+Verdict losing(Offset lost, const Context& context) {
+  std::vector<std::pair<Offset, std::uint64_t>> log{{0, 0}, {1, 1}, {2, 2}, {3, 3}};
+  log.erase(log.begin() + lost);
+  return Script().later(1).send(0, 0).later(1).send(1, 1).later(5).send(2, 2).later(1).send(3, 3).audit(log, 4).judge(
+      context);
+}
+std::string loss_of(Offset lost, const Context& context) { return ruling(losing(lost, context), "lost-write"); }
+
+// n1 is down from second 3 to 6, and n2 takes over at second 5.
+Context failover(const char* isr) {
+  Context context{.traces = {leader(1, 1, 1, isr), leader(5000 * kMs, 2, 2, "2")}};
+  inject(context, "proc.kill", {"n1"}, 3000, 6000);
+  return context;
+}
+
+TEST_CASE("an unclean election explains a suffix of the earlier writes") {
+  Context context = failover("1");
+  context.settings.unclean = true;
+  CHECK(loss_of(1, context) == "unclean-election");
+  CHECK(loss_of(0, context) == "violated");
+  CHECK(loss_of(2, context) == "violated");
+  SUBCASE("it must be enabled") { context.settings.unclean = false; }
+  SUBCASE("the leader must be from outside the ISR") { context.traces = failover("1,2").traces; }
+  SUBCASE("it must be in that partition") { context.traces.back().body["partition"] = 1; }
+  SUBCASE("the user must not demand durability") { context.promise_set = "durable"; }
+  CHECK(loss_of(1, context) == "violated");
+}
+
+TEST_CASE("with acks=1, a leader change explains a suffix of the writes until the old leader stepped down") {
+  Context context = failover("1,2");
+  CHECK(loss_of(1, context) == "violated");
+  context.settings.acks = Acks::leader;
+  CHECK(loss_of(1, context) == "unreplicated-write");
+  CHECK(loss_of(0, context) == "violated");
+  CHECK(loss_of(2, context) == "violated");
+  CHECK(ruling(Script().send(0, 0).poll({{0, 0}}).audit({}, 1).judge(context), "vanished-read") == "violated");
+
+  context.faults.front().body["kind"] = "net.partition";
+  context.traces.push_back({1, 1, "broker.start", {}});
+  context.traces.push_back(
+      {7500 * kMs, 1, "partition.follower", {{"topic", "t"}, {"partition", 0}, {"leader_epoch", 2}}});
+  CHECK(loss_of(2, context) == "unreplicated-write");
+  CHECK(loss_of(3, context) == "violated");
+
+  context.traces = {leader(1, 1, 1), leader(5000 * kMs, 1, 2)};
+  CHECK(loss_of(1, context) == "unreplicated-write");
+  context.settings.fsync = true;
+  CHECK(loss_of(1, context) == "violated");
+  context.traces.clear();
+  CHECK(loss_of(1, context) == "unknown");
+  context.faults.clear();
+  CHECK(loss_of(1, context) == "violated");
+}
+
+TEST_CASE("a power loss explains earlier writes if it reached the whole ISR") {
+  Context context{.traces = {leader(1, 1, 1, "1,2")}, .nodes = {1, 2, 3}};
+  inject(context, "node.power_cut", {"n1"}, 3000, 6000);
+  CHECK(loss_of(1, context) == "violated");
+  inject(context, "node.power_cut", {"n2"}, 4000, 6900);
+  CHECK(loss_of(1, context) == "power-loss");
+  CHECK(losing(1, context).protection.writes.covered == 2);
+  CHECK(loss_of(2, context) == "violated");
+  context.traces.clear();
+  CHECK(loss_of(1, context) == "unknown");
+  context.nodes = {1, 2};
+  CHECK(loss_of(1, context) == "power-loss");
+  context.settings.fsync = true;
+  CHECK(loss_of(1, context) == "violated");
+}
+
+TEST_CASE("a corrupt last replica explains no loss while another disk has the committed records") {
+  Context context{.settings = {.fsync = true, .min_isr = 2}, .traces = {leader(1, 1, 1), leader(30, 1, 2, "1")}};
+  inject(context, "proc.kill", {"n2", "n3"}, 3000, 6000);
+  inject(context, "node.rollback", {"n1"}, 4000, 5000);
+  CHECK(loss_of(1, context) == "violated");
+  SUBCASE("one replica suffices to commit") { context.settings.min_isr = 1; }
+  SUBCASE("the others shut down uncleanly without fsync") { context.settings.fsync = false; }
+  SUBCASE("a second disk is corrupt") { inject(context, "disk.wipe", {"n2"}, 5000, 5001); }
+  CHECK(loss_of(1, context) == "disk-corruption");
+  context.traces.pop_back();
+  CHECK(loss_of(1, context) == "violated");
+  context.settings.acks = Acks::leader;
+  CHECK(loss_of(1, context) == "disk-corruption");
+}
+
+// n1 loses power from second 3 to 6, and is the only in-sync replica of this topic.
+Context losing_topic(const std::string& lost) {
+  Context context = eos();
+  for (const char* topic : {"t", "__consumer_offsets", "__transaction_state"})
+    context.traces.push_back(leader(1, 1, 1, topic == lost ? "1" : "1,2,3", topic));
+  inject(context, "node.power_cut", {"n1"}, 3000, 6000);
+  return context;
+}
+
+TEST_CASE("a lost log explains only the transactions that depend on it and began before") {
+  const auto aborted = [](std::int64_t at_s, const char* topic, const char* property) {
+    TxnScript script(1);
+    script.later(at_s)
+        .init(1)
+        .begin(0)
+        .put(0, 0, 0, 0)
+        .finish(0)
+        .poll({{0, 0}})
+        .audit({{0, 0}}, 2)
+        .data(0, 0, 0)
+        .marker(false, 1, 0);
+    return ruling(script.judge(losing_topic(topic)), property);
+  };
+  CHECK(aborted(2, "t", "lost-commit") == "power-loss");
+  CHECK(aborted(6, "t", "lost-commit") == "violated");
+  CHECK(aborted(2, "__consumer_offsets", "lost-commit") == "violated");
+  CHECK(aborted(2, "__transaction_state", "lost-commit") == "power-loss");
+  CHECK(aborted(6, "__transaction_state", "lost-commit") == "unknown");
+  CHECK(aborted(2, "t", "aborted-transaction-read") == "power-loss");
+  CHECK(aborted(2, "__transaction_state", "aborted-transaction-read") == "violated");
+}
+
+TEST_CASE("a lost log explains only earlier commits of the groups") {
+  const auto forgotten = [](std::int64_t at_s, const char* topic) {
+    TxnScript script(1);
+    script.commit(3, {"g", "", "", -1}).later(at_s).commit(5, {"g", "", "", -1}).later(60).committed_in_the_end(3);
+    return ruling(script.judge(losing_topic(topic)), "committed-offset-regression");
+  };
+  CHECK(forgotten(2, "__consumer_offsets") == "power-loss");
+  CHECK(forgotten(6, "__consumer_offsets") == "violated");
+  CHECK(forgotten(2, "t") == "violated");
+}
+
+TEST_CASE("a lost log explains no duplicate whose first copy was compacted") {
+  Context context = losing_topic("t");
+  const auto rewritten = [&] {
+    return ruling(Script().invoke(0).poll({{0, 0}}).ok(0, 1).audit({{1, 0}}, 2).judge(context), "duplicate");
+  };
+  CHECK(rewritten() == "power-loss");
+  context.settings = {.compaction = true, .keys = Keys::hot};
+  CHECK(rewritten() == "violated");
+}
+
+TEST_CASE("a lost log explains a reordering only until the producer has written again") {
+  const auto reordered = [](std::int64_t previous_s, bool one_in_flight) {
+    Context context = losing_topic("t");
+    context.settings.one_in_flight = one_in_flight;
+    Script script;
+    script.later(previous_s)
+        .send(0, 0)
+        .later(9)
+        .invoke(1)
+        .invoke(2)
+        .ok(2, 1)
+        .ok(1, 2)
+        .audit({{0, 0}, {1, 2}, {2, 1}}, 3);
+    return ruling(script.judge(context), "int-nonmonotonic-send");
+  };
+  CHECK(reordered(2, false) == "power-loss");
+  CHECK(reordered(6, false) == "violated");
+  CHECK(reordered(2, true) == "violated");
+}
+
+}  // namespace
+}  // namespace ordeal::checker::testing

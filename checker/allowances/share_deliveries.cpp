@@ -1,0 +1,30 @@
+// The allowances of share groups. Their bounds need the model of locks, so check_queues.cpp reports them as symptoms.
+#include "checker/allowances/causes.h"
+
+namespace ordeal::checker {
+namespace {
+
+class ShareDeliveries final : public Causes {
+ public:
+  using Causes::Causes;
+
+  Allowance* match(Finding& anomaly) override {
+    const TopicPartition& name = partition_of(anomaly).name;
+    if (anomaly.symptom == Symptom::unseen_deliveries)
+      return stored({.kind = &kLostDeliveries,
+                     .cause = "fetches whose responses reached no consumer may have used up the delivery attempts",
+                     .where = name});
+    if (anomaly.symptom == Symptom::lowered_limit)
+      return stored(
+          {.kind = &kLoweredLimit,
+           .cause = "a record that is waiting when the limit is lowered to its delivery count is delivered once more",
+           .where = name});
+    return nullptr;
+  }
+};
+
+}  // namespace
+
+std::unique_ptr<Causes> share_deliveries(Scope& scope) { return std::make_unique<ShareDeliveries>(scope); }
+
+}  // namespace ordeal::checker
