@@ -21,22 +21,40 @@ class StaleResponses final : public Causes {
   }
 
  private:
-  // A deposed leader lacks only the batches of later epochs.
+  struct Rejected {
+    LeaderEpoch written_in = kNoEpoch;
+    bool after_unacknowledged = false;  // the producer's previous batch
+  };
+
+  // A deposed leader lacks only the batches of later epochs. But any leader may have lacked an unacknowledged batch.
   Allowance* match_rejection(const Finding& anomaly) {
-    if (written_in_.empty()) index_rejected();
+    if (rejected_.empty()) index_rejected();
     const Send& send = index.sends[anomaly.value];
-    const LeaderEpoch written = written_in_.try_emplace(anomaly.value, kNoEpoch).first->second;
-    return of_leader(anomaly, send.invoke_ns, end_of(send), kNoEpoch, written == kNoEpoch ? INT32_MAX : written - 1);
+    const Rejected record = rejected_[anomaly.value];
+    Allowance* deposed = of_leader(anomaly, send.invoke_ns, end_of(send), kNoEpoch,
+                                   record.written_in == kNoEpoch ? INT32_MAX : record.written_in - 1);
+    if (deposed != nullptr || !record.after_unacknowledged || !evidence.troubled_between(send.invoke_ns, end_of(send)))
+      return deposed;
+    return stored(
+        {.kind = &kDeposedLeader,
+         .cause = "the previous batch was not acknowledged, so the broker that rejected this one may have lacked it",
+         .observed = false,
+         .where = partition_of(anomaly).name});
   }
 
   void index_rejected() {
-    for (const Partition& partition : index.partitions)
+    for (const Partition& partition : index.partitions) {
+      std::map<std::uint32_t, bool> unacknowledged;  // by process
       for (const std::uint64_t packed : partition.slot) {
         const history::Record record{.packed = packed};
         const Send* send = send_of(record.value());
-        if (send != nullptr && (send->flags & kOutOfOrder) != 0)
-          written_in_.emplace(record.value(), record.leader_epoch());
+        if (send == nullptr) continue;
+        if ((send->flags & kOutOfOrder) != 0)
+          rejected_.emplace(record.value(), Rejected{record.leader_epoch(), unacknowledged[send->process]});
+        else
+          unacknowledged[send->process] = send->state != Sent::ok;
       }
+    }
   }
 
   // Brokers that report no epoch predate KIP-207, so even their new leader may return a lower end offset at first.
@@ -99,7 +117,7 @@ class StaleResponses final : public Causes {
     return nullptr;
   }
 
-  std::map<std::uint64_t, LeaderEpoch> written_in_;  // of the values that were rejected as out of order
+  std::map<std::uint64_t, Rejected> rejected_;  // the values that were rejected as out of order
   std::map<TopicPartition, std::vector<DeposedLeader>> deposed_;
   std::map<TopicPartition, std::vector<Evidence::Span>> leader_changes_;
   std::map<std::uint32_t, std::vector<Evidence::Span>> coordinator_changes_;  // by group

@@ -40,6 +40,19 @@ TEST_CASE("a deposed leader may reject only a batch of a later epoch, until it r
   CHECK(rejected(6, 1) == "violated");
 }
 
+TEST_CASE("a rejection behind an unacknowledged batch is undecided, but only during a fault") {
+  const auto rejected = [](bool acknowledged, Context context) {
+    Script script;
+    script.invoke(0).invoke(1).info(1, 0, 1, {"OUT_OF_ORDER_SEQUENCE_NUMBER", 45, "", false, ""});
+    if (acknowledged) script.ok(0, 0);
+    context.traces = {leader(1, 1, 1)};
+    return ruling(script.audit({{0, 0}, {1, 1}}, 2).judge(context), "duplicate");
+  };
+  CHECK(rejected(false, with_fault({}, "proc.pause", 1)) == "unknown");
+  CHECK(rejected(true, with_fault({}, "proc.pause", 1)) == "violated");
+  CHECK(rejected(false, {}) == "violated");
+}
+
 TEST_CASE("an old committed offset needs a deposed coordinator at that time") {
   const auto old_offset = [](std::int64_t at_s, const Context& context) {
     TxnScript script;

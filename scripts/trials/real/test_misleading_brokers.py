@@ -14,7 +14,7 @@ from ordeal.kafka import batches, codec
 
 MARKER_END = bytes.fromhex("08 00000001 0c 000000000000 00")  # the key of a commit marker, its value, and no headers
 MARKER_SIZE, CRC_AT = 78, 17
-REQUEST_TIMED_OUT, OUT_OF_ORDER, UNKNOWN_PRODUCER_ID = 7, 45, 59
+NOT_ENOUGH_REPLICAS, OUT_OF_ORDER, UNKNOWN_PRODUCER_ID = 19, 45, 59
 
 
 def run_behind(change, directory, *options, settings=None):
@@ -86,7 +86,7 @@ def test_duplicates_after_a_false_error_are_blamed_on_the_broker(client, tmp_pat
 @pytest.mark.long
 @pytest.mark.parametrize("client", ["librdkafka", "python"])
 def test_duplicates_after_a_recorded_epoch_bump_are_allowed_and_reported(client, tmp_path):
-    done = run_with_errors(tmp_path, client, REQUEST_TIMED_OUT, OUT_OF_ORDER)
+    done = run_with_errors(tmp_path, client, NOT_ENOUGH_REPLICAS, OUT_OF_ORDER)
     (allowance,) = verdict(tmp_path)["allowances"]
     assert (done.returncode, allowance["kind"]) == (0, "client-resend"), told(done)
     assert allowance["cause"] in (tmp_path / "latest" / "report.html").read_text().partition('id="allowances"')[2]
