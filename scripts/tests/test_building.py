@@ -170,3 +170,10 @@ def test_the_wheel_is_fully_optimized(tmp_path):
 def test_optimized_objects_are_linked_first(program, optimized):
     link = subprocess.check_output(["ninja", "-C", paths.build_dir(), "-t", "commands", "-s", f"bin/ordeal-{program}"], text=True)
     assert link.index(optimized) < link.index("main.cpp.o") < link.index("libordeal_")
+
+
+@pytest.mark.ci
+@pytest.mark.parametrize("preset", ["asan", "fuzz", "wheel"])
+def test_the_presets_of_the_long_tests_can_be_configured(preset, tmp_path):
+    subprocess.run(["cmake", "--preset", preset, "-B", tmp_path], cwd=ROOT, check=True)
+    assert (tmp_path / "build.ninja").is_file()
