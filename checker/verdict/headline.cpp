@@ -103,7 +103,7 @@ std::string client_anomaly(const Judged& of, Prop prop) {
 std::string protection_text(const Protection& protection) {
   const auto percent = [](const Protection::Share& share) { return share.covered * 100 / share.total; };
   if (protection.writes.total == 0) return {};
-  const std::string text =
+  std::string text =
       fmt::format("a loss would have failed this run for {}% of the acknowledged writes", percent(protection.writes));
   if (protection.transactions.total == 0) return text;
   return fmt::format("{} and {}% of the committed transactions", text, percent(protection.transactions));

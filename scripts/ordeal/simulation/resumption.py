@@ -18,7 +18,7 @@ Row = dict[str, Any]
 def fingerprint(options: object, programs: Iterable[str]) -> str:
     """Hashes the resolved options, the files that they name, and these programs of Ordeal."""
     digest = hashlib.sha256(json.dumps(options, sort_keys=True, default=str).encode())
-    for name in [*sorted(set(filter(os.path.isfile, _words(options)))), *map(paths.binary, programs)]:
+    for name in [*sorted(set(filter(os.path.isfile, _words(options)))), *(str(paths.binary(name)) for name in programs)]:
         if os.access(name, os.R_OK):
             with open(name, "rb") as file:
                 digest.update(hashlib.file_digest(file, "sha256").digest())

@@ -424,9 +424,8 @@ class HeartbeatGroupModel final : public Model {
         continue;
       }
       const Partitions held = by_name(found->assignment.topic_partitions);
-      Partitions expected = kShared ? member.assigned : Partitions();
-      if constexpr (!kShared)
-        expected.insert(std::views::keys(member.owned).begin(), std::views::keys(member.owned).end());
+      const auto owned = std::views::keys(member.owned);
+      const Partitions expected = kShared ? member.assigned : Partitions(owned.begin(), owned.end());
       require(found->member_epoch == member.epoch && held == expected, kMembership,
               fmt::format("{} received epoch {} and partitions [{}], but the coordinator has epoch {} and [{}]",
                           member.id, member.epoch, names_of(expected), found->member_epoch, names_of(held)));
