@@ -58,10 +58,10 @@ def of_soak(name: str) -> Path:
     return folder
 
 
-def vacate(wanted: Path) -> Path:
-    """Returns an unused path for a trial that is repeated: `wanted`, unless that holds anything but the results of an earlier trial."""
+def vacate(wanted: Path, keep=()) -> Path:
+    """Returns an unused path for a trial that is repeated: `wanted`, unless that is in `keep` or holds anything but the results of an earlier trial."""
     for folder in alternatives(wanted):
-        if _holds_trial(folder):
+        if folder not in keep and _holds_trial(folder):
             discard(folder)
         if not os.path.lexists(folder):
             return folder

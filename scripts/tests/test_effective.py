@@ -64,6 +64,6 @@ def test_the_lowest_retention_limits_include_changes_and_clock_faults():
 
     assert limits() == limits(topic_changes=[{"segment.ms": "5"}]) == (600_000, 9000)
     assert limits(topic_changes=[{"retention.ms": "800"}], script={"retention": [{"retention.bytes": 1}]}) == (800, 1)
-    steps = [{"params": {"offset": "-1m30s"}}, {"clock": {"drift_ppm": 100_000}}]
+    steps = [{"do": "clock.jump", "params": {"offset": "-1m30s"}}, {"let": {"offset": "end(n1, t2x/0)"}}, {"clock": {"drift_ppm": 100_000}}]
     assert limits(clock_shift_s=clock_shift_s(steps, 100)) == (500_000, 9000)
     assert "lowest.retention.ms" not in settings(SPEC, answers())

@@ -19,6 +19,15 @@ def test_other_options_reuse_nothing_and_neither_does_their_merge(tmp_path):
     assert ordeal("merge", str(tmp_path / "soak-default"), runs=tmp_path).returncode == 2
 
 
+def test_a_new_campaign_keeps_the_directory_of_an_earlier_violation(tmp_path):
+    run = tmp_path / "soak-default" / "seed-1"
+    run.mkdir(parents=True)
+    (run / "trial.json").write_text('{"spec": {}}')
+    append(run.parent / "ledger.jsonl", {"seed": 1, "exit": 1, "folder": str(run)})
+    ordeal(*SOAK, "1", runs=tmp_path, ORDEAL_FAKE="broker-never-starts")
+    assert (run / "trial.json").read_text() == '{"spec": {}}' and (run.parent / "seed-1.2").is_dir()
+
+
 def test_a_finished_campaign_runs_again_and_that_run_resumes(tmp_path):
     ledger = tmp_path / "ledger.jsonl"
     for _ in range(2):

@@ -18,7 +18,7 @@ from ordeal.cli import Parser
 from ordeal.errors import HARNESS, PASS, UNKNOWN, VIOLATION, OrdealError, usage, worst
 from ordeal.errors import OUTCOME_WORDS as WORDS
 from ordeal.simulation import findings, guided, resumption, shards
-from ordeal.tail import append
+from ordeal.tail import Tail, append
 from ordeal.terminal import Terminal, count, seconds
 from ordeal.toolchain import build
 from ordeal.trial import options, verdict
@@ -88,7 +88,8 @@ def trials(arguments, terminal) -> int:
     done = {row["seed"]: row for row in earlier}
     began, rows = time.monotonic(), [done[seed] for seed in seeds if seed in done]
     terminal.lines(f"{line_of(row)} (from the ledger)" for row in rows)
-    specs = (spec_of(arguments, seed, folder) for seed in seeds
+    findings_so_far = {folder / Path(row["folder"]).name for row in Tail(ledger).read() if row["exit"] == VIOLATION and row.get("folder")}
+    specs = (spec_of(arguments, seed, folder, findings_so_far) for seed in seeds
              if seed not in done and not (arguments.hours and time.monotonic() - began > arguments.hours * 3600))
     for row in on_cluster(arguments.cluster, specs) if arguments.cluster else (one(spec, terminal) for spec in specs):
         append(ledger, row | {"commit": commit, "campaign": campaign})
@@ -97,11 +98,11 @@ def trials(arguments, terminal) -> int:
     return finish(arguments, terminal, sorted(rows, key=lambda row: row["seed"]), folder)
 
 
-def spec_of(arguments, seed: int, folder: Path):
+def spec_of(arguments, seed: int, folder: Path, keep: set[Path]):
     given = copy.copy(arguments)
     given.seed, given.out = seed, None
     spec = options.resolve(given)  # Bad usage is reported before an earlier trial is deleted.
-    spec.out = str(runs.vacate(folder / f"seed-{seed}"))
+    spec.out = str(runs.vacate(folder / f"seed-{seed}", keep))
     spec.command = options.command_line(["run", *options.without(sys.argv[2:], *OWN_OPTIONS)], seed)
     return spec
 

@@ -145,8 +145,9 @@ def topic_changes(plan: dict[str, Any]) -> list[dict[str, str]]:
 
 def clock_shift_s(steps: object, time_s: float) -> float:
     """Returns the sum of all jumps and drifts in a plan or a script."""
-    parts = list(_mappings(steps))
-    jumps = sum(seconds_in(part["offset"]) for part in parts if isinstance(part.get("offset"), str))
+    clocks = [step.get("params") if str(step.get("do")).startswith("clock.") else step.get("clock") for step in _mappings(steps)]
+    parts = list(_mappings(clocks))
+    jumps = sum(seconds_in(str(part.get("offset", ""))) for part in parts)
     return jumps + time_s * sum(abs(float(part.get(key, 0))) for part in parts for key in ("ppm", "drift_ppm")) / 1e6
 
 
