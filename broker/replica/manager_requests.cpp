@@ -231,10 +231,10 @@ env::Task<std::vector<EpochAnswer>> ReplicaManager::offset_for_leader_epoch(std:
     const Resolved found = impl_->resolve(query.at);
     EpochAnswer result;
     result.error = found.error;
-    if (found.replica && found.replica->busy()) result.error = ErrorCode::not_leader_or_follower;
     if (result.error == ErrorCode::none) {
       result.error = found.replica->partition().check_leader(query.current_leader_epoch);
     }
+    if (result.error == ErrorCode::none && found.replica->busy()) result.error = ErrorCode::not_leader_or_follower;
     if (result.error == ErrorCode::none) {
       const EpochEnd end = found.replica->log().end_offset_for_epoch(query.leader_epoch);
       const Partition& partition = found.replica->partition();

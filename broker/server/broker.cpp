@@ -199,7 +199,7 @@ void Broker::wire_up(meta::NodeConfig node) {
   services_ = std::make_unique<Services>(Services{security_->to_brokers(), config_, *node_, *replicas_, *producer_ids_});
   services_->switches = &switches_;
   services_->listeners = security_.get();
-  coordinators_ = std::make_unique<Coordinators>(*services_, replicas_->local_log(), switches_,
+  coordinators_ = std::make_unique<Coordinators>(*services_, *replicas_, switches_,
                                                  coord::View::Storage{view_store_.get(), fatal_});
   server_ = std::make_unique<Server>(*services_);
   if (!config_.metrics_listener) return;

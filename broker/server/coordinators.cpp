@@ -47,8 +47,10 @@ env::Task<GroupCoordinator::Verdict> verify_offsets(Services* services, Verifier
 
 }  // namespace
 
-Coordinators::Coordinators(Services& services, replica::LocalLog& log, const mutation::Switches& switches,
-                           const coord::View::Storage& view) {
+Coordinators::Coordinators(Services& services, replica::ReplicaManager& replicas, const mutation::Switches& switches,
+                           const coord::View::Storage& view)
+    : leadership_(services, replicas) {
+  replica::LocalLog& log = replicas.local_log();
   coord::txn::TxnCoordinator::Wiring wiring;
   wiring.view = view;
   wiring.next_producer_id = [&services](Instant deadline) { return services.producer_ids.next(deadline); };
@@ -75,6 +77,7 @@ Coordinators::Coordinators(Services& services, replica::LocalLog& log, const mut
   about_groups.verify = [this, &services](GroupCoordinator::Question question, Instant deadline) {
     return verify_offsets(&services, verifier_.get(), std::move(question), deadline);
   };
+  about_groups.confirm_leadership = [this](TopicPartition at) { return leadership_.confirm(std::move(at)); };
   groups_ = std::make_unique<GroupCoordinator>(services.env, log, services.config, switches, std::move(about_groups));
   services.groups = groups_.get();
 

@@ -13,6 +13,7 @@
 #include "broker/coord/txn/txn_coordinator.h"
 #include "broker/coord/txn/verifier.h"
 #include "broker/mutation/mutation.h"
+#include "broker/server/leadership_check.h"
 #include "broker/server/services.h"
 
 namespace ordeal::server {
@@ -20,7 +21,7 @@ namespace ordeal::server {
 class Coordinators {
  public:
   // All references outlive this, and so does the store of `view`. From here on `services` knows the coordinators.
-  Coordinators(Services& services, replica::LocalLog& log, const mutation::Switches& switches,
+  Coordinators(Services& services, replica::ReplicaManager& replicas, const mutation::Switches& switches,
                const coord::View::Storage& view);
 
   void on_image(const meta::ImagePtr& image);  // after the partitions took their roles
@@ -30,6 +31,7 @@ class Coordinators {
   env::Task<std::vector<std::string>> differ_from_logs();
 
  private:
+  LeadershipCheck leadership_;
   std::unique_ptr<coord::group::GroupCoordinator> groups_;
   std::unique_ptr<coord::txn::TxnCoordinator> transactions_;
   std::unique_ptr<coord::txn::Verifier> verifier_;

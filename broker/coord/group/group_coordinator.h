@@ -43,6 +43,7 @@ class GroupCoordinator {
     std::function<env::Task<Verdict>(Question question, Instant deadline)> verify;  // empty: nobody is asked
     View::Storage view;                                                             // Runtime::Options::view
     std::function<meta::ImagePtr()> image;  // what clients are told; empty: the last one that partitions have followed
+    std::function<env::Task<wire::ErrorCode>(TopicPartition)> confirm_leadership;  // empty: it is assumed
   };
   struct Client {
     std::int16_t version = 0;  // of the request

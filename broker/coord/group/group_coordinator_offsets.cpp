@@ -184,9 +184,15 @@ env::Task<GroupCoordinator::FetchedGroup> GroupCoordinator::fetch_group(FetchGro
   Runtime::Look look = [request = std::move(request), require_stable](const Shard& shard, const Now&) {
     return std::any(static_cast<const GroupShard&>(shard).fetch(request, require_stable));
   };
-  auto answer = co_await runtime_->read_for<FetchedGroup>(group_id, std::move(look));
   FetchedGroup response;
   response.group_id = group_id;
+  // A member that rewinds to the offsets of a deposed coordinator would repeat committed transactions.
+  if (require_stable && wiring_.confirm_leadership) {
+    const TopicPartition at{std::string(kOffsetsTopic), runtime_->partition_of(group_id)};
+    response.error_code = co_await wiring_.confirm_leadership(at);
+    if (response.error_code != Code::none) co_return response;
+  }
+  auto answer = co_await runtime_->read_for<FetchedGroup>(group_id, std::move(look));
   if (!answer.has_value()) {
     response.error_code = answer.error();
     co_return response;

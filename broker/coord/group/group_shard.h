@@ -174,7 +174,7 @@ class GroupShard final : public Shard {
   template <class Request>
   Code check_commit(const Request& request, std::int32_t generation, bool transactional) const;
   template <class Request>
-  Code fence_consumer_commit(const ConsumerGroup& group, const Request& request, std::int32_t epoch,
+  Code fence_consumer_commit(const Group& of, const Request& request, std::int32_t epoch,
                              bool transactional) const;
   static Code fence_commit(const Group* group, std::int32_t generation, const std::string& member_id,
                            const std::optional<std::string>& instance_id, bool transactional);

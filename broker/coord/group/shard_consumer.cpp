@@ -144,7 +144,8 @@ ConsumerBeatResponse GroupShard::consumer_stays(Effects& out, Group& group, cons
   const CurrentAssignment before = state.assignment_of(member_id);
   const bool resubscribed = change.update(member_id, member);
   change.assign();
-  change.reconcile(member_id, owned_by(request), resubscribed);
+  const std::optional<Partitions> owned = owned_by(request);
+  change.reconcile(member_id, owned, resubscribed);
   if (upgrades) {
     // The rest of the classic group is dropped once the log has accepted this.
     send_waiting_back(out, group, now);
@@ -157,6 +158,13 @@ ConsumerBeatResponse GroupShard::consumer_stays(Effects& out, Group& group, cons
   ConsumerWatch::Deadlines& deadlines = group.watch.deadlines[member_id];
   deadlines.session = now.now + change.config().session_timeout;
   deadlines.sync = kForever;
+  if (joins || (owned && *owned == partitions_of(before.assigned))) {
+    deadlines.withdrawn.clear();
+  } else if (owned && !resubscribed) {
+    for (const HeldPartitions* held : {&before.assigned, &before.revoking})
+      for (const auto& [partition, epoch] : *held)
+        if (!current.given_in(partition)) deadlines.withdrawn.insert(partition);
+  }
   if (current.progress != CurrentAssignment::Progress::unrevoked) {
     deadlines.rebalance = kForever;
   } else if (current != before || deadlines.rebalance == kForever) {

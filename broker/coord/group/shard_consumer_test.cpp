@@ -42,6 +42,25 @@ TEST_CASE("a consumer that does not revoke is removed after its rebalance timeou
   CHECK(b.owned.size() == 4);
 }
 
+TEST_CASE("a consumer cannot commit a partition that it lost before it had acknowledged it") {
+  GroupWorld world;
+  TestConsumer a{"a"};
+  TestConsumer b{"b"};
+  REQUIRE(a.beat(world) == Err::none);
+  REQUIRE(b.beat(world) == Err::none);
+  a.owned.clear();  // after an error, librdkafka reports the last assignment that it acknowledged
+  REQUIRE(a.beat(world) == Err::none);
+  REQUIRE(b.beat(world) == Err::none);
+  REQUIRE(b.owned.size() == 2);
+  const auto commit = [&](const TestConsumer& owner) {
+    return world.commit(1, a.epoch, a.id, "t", owner.owned.begin()->partition);
+  };
+  CHECK(commit(a) == Err::none);
+  CHECK(commit(b) == Err::stale_member_epoch);
+  REQUIRE(a.beat(world) == Err::none);
+  CHECK(commit(b) == Err::none);  // as in Kafka, a member that knows its assignment may commit any partition
+}
+
 TEST_CASE("a heartbeat that changes nothing writes nothing") {
   GroupWorld world;
   TestConsumer a{"a"};

@@ -26,8 +26,9 @@ bool claimed_by(const ConsumerMember& member, const TopicPartition& at) {
 }  // namespace
 
 template <class Request>
-wire::ErrorCode GroupShard::fence_consumer_commit(const ConsumerGroup& group, const Request& request,
+wire::ErrorCode GroupShard::fence_consumer_commit(const Group& of, const Request& request,
                                                   std::int32_t epoch, bool transactional) const {
+  const ConsumerGroup& group = of.consumer;
   if (epoch < 0 && group.members().empty()) return Code::none;
   if (transactional && epoch == -1 && request.member_id.empty() && !request.group_instance_id) return Code::none;
   const ConsumerMember* member = group.member(request.member_id);
@@ -35,7 +36,18 @@ wire::ErrorCode GroupShard::fence_consumer_commit(const ConsumerGroup& group, co
   const CurrentAssignment& current = group.assignment_of(request.member_id);
   const Code stale = transactional ? Code::illegal_generation : in_another_epoch(*member);
   if (epoch > current.epoch) return stale;
-  if (epoch == current.epoch && !member->classic) return Code::none;
+  if (epoch == current.epoch && !member->classic) {
+    const auto watched = of.watch.deadlines.find(request.member_id);
+    if (watched == of.watch.deadlines.end() || watched->second.withdrawn.empty()) return Code::none;
+    for (const auto& topic : request.topics) {
+      const auto known = catalog_.topic(topic.name);
+      for (const auto& partition : topic.partitions) {
+        const TopicIdPartition at{known ? known->id : Uuid{}, partition.partition_index};
+        if (watched->second.withdrawn.contains(at) && !current.given_in(at)) return stale;
+      }
+    }
+    return Code::none;
+  }
   for (const auto& topic : request.topics) {
     // A classic member that was removed is taken in again by its JoinGroup, and believes that it has kept its partitions.
     if (epoch == current.epoch && !std::ranges::binary_search(member->topics, topic.name)) continue;
@@ -59,7 +71,7 @@ wire::ErrorCode GroupShard::check_commit(const Request& request, std::int32_t ge
   if (is_share_group(request.group_id)) return transactional ? Code::illegal_generation : Code::group_id_not_found;
   const Group* group = find(request.group_id);
   const Code refusal = group != nullptr && group->is_consumer()
-                           ? fence_consumer_commit(group->consumer, request, generation, transactional)
+                           ? fence_consumer_commit(*group, request, generation, transactional)
                            : fence_commit(group, generation, request.member_id, request.group_instance_id, transactional);
   const bool fenced = refusal == Code::illegal_generation || refusal == Code::unknown_member_id ||
                       refusal == Code::fenced_instance_id;

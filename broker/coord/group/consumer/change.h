@@ -25,6 +25,8 @@ struct ConsumerWatch {
     Instant session{};
     Instant rebalance = kForever;  // to revoke partitions; for a classic member, to rejoin
     Instant sync = kForever;       // for a classic member to send SyncGroup
+    // The member lost these partitions before it had acknowledged its assignment, so it may yet start to consume them.
+    Partitions withdrawn;
     [[nodiscard]] Instant next() const { return std::min({session, rebalance, sync}); }
   };
   std::map<std::string, Deadlines> deadlines;  // by member id
