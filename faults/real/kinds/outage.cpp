@@ -63,6 +63,7 @@ Status Outage::kill_victims() {
   for (Managed* managed : victim_processes()) {
     if (!managed->running()) continue;
     pids[managed] = fmt::format("{}", fmt::join(managed->pids(), ", "));
+    killed_.emplace(managed->id, managed->incarnation);
     if (const Status sent = world().kill(*managed); !sent) add(wrong, managed->id + ": " + sent.error().text);
   }
   for (Managed* managed : victim_processes()) {
@@ -76,6 +77,14 @@ Status Outage::kill_victims() {
     }
   }
   return wrong.empty() ? Status() : fail(Errc::io, wrong);
+}
+
+const Fault* Outage::killer_of(const Managed& victim) const {
+  for (const auto& [id, other] : injector().faults()) {
+    const auto* outage = dynamic_cast<const Outage*>(other.get());
+    if (outage != nullptr && outage->killed_.contains({victim.id, victims.at(victim.id)})) return outage;
+  }
+  return nullptr;
 }
 
 void Outage::stop_victims(const std::function<void(const Status&)>& done) {

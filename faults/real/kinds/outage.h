@@ -21,6 +21,7 @@ class Outage : public Fault {
   [[nodiscard]] std::vector<Managed*> victim_processes() const;
 
   Status kill_victims();
+  [[nodiscard]] const Fault* killer_of(const Managed& victim) const;  // of the incarnation that this fault chose
   void stop_victims(const std::function<void(const Status&)>& done);  // fails unless each shuts down cleanly
   void restart_victims();                                             // and reports the heal when they serve again
   void await_victims(const std::function<void(Managed&)>& each);      // each leads to one call of victim_done()
@@ -41,6 +42,7 @@ class Outage : public Fault {
   void restart(Managed& managed);
   [[nodiscard]] Fault* holder_of(const std::string& process) const;
 
+  std::set<std::pair<std::string, int>> killed_;  // processes and their incarnations
   std::string trouble_;
   std::size_t pending_ = 0;
 };

@@ -93,6 +93,18 @@ def test_a_node_that_is_still_starting_is_not_drawn_and_a_second_hit_brings_back
     n.close()
 
 
+def test_a_kill_during_a_shutdown_supersedes_the_restart(binary):
+    n = Nemesis(binary, nodes=1, clients=0)
+    n.node(1, "stubborn")
+    restart = n.send("fault.begin", id="restart", do="proc.restart", on="n1", params={"timeout": "60s"})
+    n.event("fault.invoke", id="restart")
+    assert n.call("fault.begin", id="kill", do="proc.kill", on="n1")["verified"]
+    assert n.answer(restart)["status"] == "superseded"
+    assert n.call("status")["processes"]["n1"]["state"] != "running"
+    assert n.call("fault.heal", id="kill")["verified"]
+    n.close()
+
+
 def test_a_node_that_is_killed_twice_more_while_it_starts_heals_all_three_faults(binary):
     n = Nemesis(binary, nodes=1)
     n.node(1, "slow")
