@@ -160,7 +160,11 @@ void ReplicaModels::read_on(NodeId node, ReplicaModel& model, const std::string&
   model.known_synced_ = std::min(model.known_synced_, keep);
   std::size_t at = keep > 0 && batches[keep - 1].file == path ? batches[keep - 1].end_in_file : 0;
   BatchId id;
-  while (at < content->size() && read_batch(*content, at, id)) batches.push_back({id, path, at, false});
+  while (at < content->size() && read_batch(*content, at, id)) {
+    batches.push_back({id, path, at, false});
+    Offset& highest = model.highest_[id.producer_id];
+    highest = std::max(highest, id.last_offset);
+  }
   batches.insert(batches.end(), later.begin(), later.end());
 }
 

@@ -38,6 +38,10 @@ class ReplicaModel {
   // `valid_below()` on. Reset by forget_damage().
   Offset valid_below() const { return valid_below_; }
   void forget_damage() { valid_below_ = kUntouched; }
+  // Whether the replica ever appended a batch of the producer above this offset, even if it has lost it since.
+  bool appended_above(ProducerId producer, Offset offset) const {
+    return highest_.contains(producer) && highest_.at(producer) > offset;
+  }
 
  private:
   friend class ReplicaModels;
@@ -58,6 +62,7 @@ class ReplicaModel {
   bool removal_unsynced_ = false;  // until the directory is synced
   mutable std::size_t known_synced_ = 0;  // at least this many leading batches are synced
   std::set<std::string> corrupt_segments_;
+  std::map<ProducerId, Offset> highest_;
 };
 
 class ReplicaModels {

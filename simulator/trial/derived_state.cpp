@@ -53,7 +53,8 @@ std::optional<std::string> epochs_difference(const ReplicaModel& disk, const log
 }
 
 // Even compaction keeps the last batch of each producer, and its open transaction. It does remove the last batch of an
-// expired producer, which a restart can then restore from an older snapshot.
+// expired producer, which a restart can then restore from an older snapshot. A truncation does that too, if it removes
+// the later batches that let compaction remove this one.
 std::optional<std::string> unfounded_producer(const LogOnDisk& disk, const ReplicaModel& batches,
                                               const log::PartitionLog& log, bool may_expire) {
   const Offset disk_start = batches.start();
@@ -61,7 +62,8 @@ std::optional<std::string> unfounded_producer(const LogOnDisk& disk, const Repli
     const ProducerOnDisk found = disk.producers.contains(id) ? disk.producers.at(id) : ProducerOnDisk{};
     const Offset last = entry.batches.empty() ? kNoOffset : entry.batches.back().last_offset;
     const bool is_in_gap = last < batches.end() && batches.batch(batches.find(last)).base_offset > last;
-    const bool may_be_removed = may_expire && log.config().compacted && is_in_gap && found.last_offset < last;
+    const bool may_be_removed = (may_expire || batches.appended_above(id, last)) && log.config().compacted &&
+                                is_in_gap && found.last_offset < last;
     if ((last >= disk_start && last != found.last_offset && !may_be_removed) ||
         (entry.txn_first_offset >= disk_start && found.open_since == kNoOffset))
       return fmt::format("has a batch of producer {} at offset {} or its transaction at {}, which the log lacks", id,
