@@ -10,13 +10,14 @@
 namespace ordeal::checker {
 
 constexpr AllowanceKind kRetention{
-    "retention", Effect::deletion, "Writes below the log start offset",
+    "retention", Effect::deletion, "Missing or skipped records below the log start offset",
     "The lowest `retention.ms` and `retention.bytes` of the run; in a simulation, the brokers' traces",
     "Records that are old enough, or have enough bytes after them"};
-constexpr AllowanceKind kDeleteRecords{"delete-records", Effect::deletion, "Writes below the log start offset",
-                                       "A `records.delete` fault", "Its partition, and records sent before it ended"};
+constexpr AllowanceKind kDeleteRecords{
+    "delete-records", Effect::deletion, "Missing or skipped records below the log start offset",
+    "A `records.delete` fault", "Records sent before it ended; only its partition, if a response confirmed it"};
 constexpr AllowanceKind kCompaction{
-    "compaction", Effect::deletion, "Missing writes and reads",
+    "compaction", Effect::deletion, "Missing or skipped records",
     "A later record with the same key in the final read, or a transaction without an acknowledged commit",
     "That record"};
 constexpr AllowanceKind kUncleanElection{
@@ -28,8 +29,9 @@ constexpr AllowanceKind kPowerLoss{"power-loss", Effect::loss, "Lost records and
                                    "Operations begun before the power returned"};
 constexpr AllowanceKind kDiskCorruption{
     "disk-corruption", Effect::loss, "Lost records and their consequences",
-    "The disk of every in-sync replica was corrupted or wiped; with `acks=1`, any disk",
-    "The whole run, because corruption can be detected at any time"};
+    "The disk of every in-sync replica was corrupted or wiped at the same time; with `acks=1`, any disk",
+    "Operations begun before a wiped or rolled-back replica rejoined the ISR; other corruption can be detected at any "
+    "time"};
 constexpr AllowanceKind kUnreplicatedWrite{
     "unreplicated-write", Effect::loss, "Lost writes with `acks=1`",
     "A new leader epoch; with fsync, a different leader",
@@ -41,6 +43,11 @@ constexpr AllowanceKind kDeposedCoordinator{
     "deposed-coordinator", Effect::stale, "An old committed offset",
     "A leader change in the group's partition of `__consumer_offsets`",
     "Fetches until 10 s after the change and the faults that follow it, but not the final fetch"};
+constexpr AllowanceKind kReissuedGeneration{
+    "reissued-generation", Effect::stale,
+    "Two owners in one generation of a classic group, or a commit in an older one",
+    "A new leader epoch in the group's partition of `__consumer_offsets` between the two commits",
+    "The first commit preceded every assignment of its generation, which was therefore not yet replicated"};
 constexpr AllowanceKind kClientResend{
     "client-resend", Effect::client, "Duplicates with another producer epoch or sequence",
     "A recorded epoch bump that no wrong rejection caused, or a failed send of that client",

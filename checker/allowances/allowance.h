@@ -28,14 +28,15 @@ struct AllowanceKind {
 
 // NOLINTBEGIN(readability-identifier-naming): constexpr where they are defined
 extern const AllowanceKind kRetention, kDeleteRecords, kCompaction, kUncleanElection, kPowerLoss, kDiskCorruption,
-    kUnreplicatedWrite, kDeposedLeader, kDeposedCoordinator, kClientResend, kAbandonedBatch, kProducerExpiry,
-    kLateEndTxn, kLateWrite, kLateOffsetCommit, kLostDeliveries, kLoweredLimit;
+    kUnreplicatedWrite, kDeposedLeader, kDeposedCoordinator, kReissuedGeneration, kClientResend, kAbandonedBatch,
+    kProducerExpiry, kLateEndTxn, kLateWrite, kLateOffsetCommit, kLostDeliveries, kLoweredLimit;
 // NOLINTEND(readability-identifier-naming)
 
 inline constexpr std::array kAllowanceKinds{
-    &kRetention,         &kDeleteRecords, &kCompaction,         &kUncleanElection, &kPowerLoss,      &kDiskCorruption,
-    &kUnreplicatedWrite, &kDeposedLeader, &kDeposedCoordinator, &kClientResend,    &kAbandonedBatch, &kProducerExpiry,
-    &kLateEndTxn,        &kLateWrite,     &kLateOffsetCommit,   &kLostDeliveries,  &kLoweredLimit};
+    &kRetention,        &kDeleteRecords,     &kCompaction,     &kUncleanElection,    &kPowerLoss,
+    &kDiskCorruption,   &kUnreplicatedWrite, &kDeposedLeader,  &kDeposedCoordinator, &kReissuedGeneration,
+    &kClientResend,     &kAbandonedBatch,    &kProducerExpiry, &kLateEndTxn,         &kLateWrite,
+    &kLateOffsetCommit, &kLostDeliveries,    &kLoweredLimit};
 
 // The defaults mean that there is no such bound. All ranges are inclusive.
 struct Allowance {

@@ -23,6 +23,12 @@ std::uint64_t Causes::last_written_ns(const Send& send) {
   return later == sends.begin() ? send.invoke_ns : (*std::prev(later))->invoke_ns;
 }
 
+const std::vector<DeposedLeader>& Causes::deposed_leaders(const TopicPartition& partition) {
+  const auto [known, fresh] = deposed_.try_emplace(partition);
+  if (fresh) known->second = evidence.deposed_leaders(partition);
+  return known->second;
+}
+
 bool has_lost_copy(const Index& index, const Finding& duplicate) {
   const Partition& partition = index.partitions[duplicate.object];
   return std::ranges::any_of(std::array{duplicate.offset, duplicate.other_offset}, [&](std::int64_t offset) {

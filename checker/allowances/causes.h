@@ -26,9 +26,6 @@ class Causes {
   [[nodiscard]] virtual bool exposes_writes(std::uint16_t /*object*/) const { return false; }
 
  protected:
-  [[nodiscard]] const Send* send_of(std::uint64_t value) const {
-    return value < index.sends.size() && index.sends[value].state != Sent::never ? &index.sends[value] : nullptr;
-  }
   [[nodiscard]] std::uint64_t end_of(const Send& send) const { return send.end_ns == 0 ? index.t1_ns : send.end_ns; }
   [[nodiscard]] const Partition& partition_of(const Finding& anomaly) const { return index.partitions[anomaly.object]; }
   [[nodiscard]] std::string clock(std::uint64_t t_ns) const {
@@ -39,6 +36,7 @@ class Causes {
   Allowance* stored(Allowance allowance);
   // When the producer sent the last record to this partition that was acknowledged before it sent this one.
   std::uint64_t last_written_ns(const Send& send);
+  const std::vector<DeposedLeader>& deposed_leaders(const TopicPartition& partition);
 
   Scope& scope;
   const Index& index;
@@ -48,6 +46,7 @@ class Causes {
 
  private:
   std::map<std::string, Allowance> allowances_;
+  std::map<TopicPartition, std::vector<DeposedLeader>> deposed_;
   std::map<std::pair<std::uint32_t, std::uint16_t>, std::vector<const Send*>>
       acknowledged_;  // by process and partition
 };

@@ -28,8 +28,11 @@ class Deletions final : public Causes {
   }
 
   Allowance* match(Finding& anomaly) override {
-    if (!is_one_of(anomaly.prop, {&kLostWrite, &kUnseen, &kVanishedRead})) return nullptr;
-    if (partition_of(anomaly).superseded(anomaly.value, anomaly.offset)) return &compactions_[anomaly.object];
+    const bool skipped = anomaly.symptom == Symptom::unproven &&
+                         is_one_of(anomaly.prop, {&kPollSkip, &kIntPollSkip, &kInputSkipped, &kForgottenRecord});
+    if (!skipped && !is_one_of(anomaly.prop, {&kLostWrite, &kUnseen, &kVanishedRead})) return nullptr;
+    if (anomaly.value != history::kNoValue && partition_of(anomaly).superseded(anomaly.value, anomaly.offset))
+      return &compactions_[anomaly.object];
     for (Allowance& allowance : prefixes_[anomaly.object])
       if (allowance.covers(anomaly.offset) && anomaly.from_ns <= allowance.to_ns) return &allowance;
     return nullptr;

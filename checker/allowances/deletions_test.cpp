@@ -55,6 +55,19 @@ TEST_CASE("a deletion explains only earlier records of its partition") {
   CHECK(deleted(4, "the older half of t/1 deleted") == "violated");
 }
 
+TEST_CASE("a deletion explains a skip only below the log start offset") {
+  const auto skipped = [](Offset start) {
+    Script script;
+    script.send(0, 0).send(1, 1).send(2, 2).send(3, 3).poll({{0, 0}, {3, 3}}).later(10);
+    script.recorder().read(script.now(), 9, 0, 1, 1);
+    std::vector<std::pair<Offset, std::uint64_t>> log{{2, 2}, {3, 3}};
+    if (start == 3) log.erase(log.begin());
+    return ruling(script.audit(log, 4, true, 0, start).judge(retaining(1000, -1)), "int-poll-skip");
+  };
+  CHECK(skipped(3) == "retention");
+  CHECK(skipped(2) == "violated");
+}
+
 TEST_CASE("compaction needs a later record with the same key") {
   const auto compacted = [](Keys keys, std::uint64_t later) {
     const Context context{.settings = {.compaction = true, .keys = keys}};

@@ -1,4 +1,4 @@
-// Decides whether an anomaly is a violation, is allowed, or cannot be decided. No other code allows an anomaly.
+// Decides whether an anomaly is a violation, is allowed, or cannot be decided.
 #pragma once
 
 #include <mutex>

@@ -113,7 +113,7 @@ class LateRequests final : public Causes {
         batch == nullptr ? nullptr : marker_behind(partition, batch->producer_id, read.offset);
     if (marker == nullptr) return true;
     for (std::size_t at = partition.map.lower_bound(marker->base_offset); at-- > 0;)
-      if (const Send* send = send_of(partition.slot[at] & history::kNoValue)) return send->invoke_ns > read.to_ns;
+      if (const Send* send = index.send_of(partition.slot[at] & history::kNoValue)) return send->invoke_ns > read.to_ns;
     return false;
   }
 

@@ -25,14 +25,21 @@ class LossFinder {
         story_(evidence.story(partition)),
         t0_ns_(t0_ns),
         leader_acks_(settings.acks == Acks::leader && !has_internal_prefix(partition.topic)) {
-    for (const FaultSpan& fault : evidence.faults())
-      if (fault.acted() && is_corruption(fault)) corrupt_.insert(fault.nodes.begin(), fault.nodes.end());
+    for (const FaultSpan& fault : evidence.faults()) {
+      if (!fault.acted() || !(replaces_disk(fault) || is_latent_corruption(fault))) continue;
+      for (const NodeId node : fault.nodes)
+        corruptions_.push_back(
+            {node, fault.begin_ns, replaces_disk(fault) ? caught_up_ns(story_.isr, node, fault.begin_ns) : UINT64_MAX});
+    }
   }
 
   std::vector<LogLoss> find() {
     if (settings_.unclean || leader_acks_) add_elections();
     if (!settings_.fsync) add_power_losses();
-    if (!corrupt_.empty()) add_corruption();
+    // The set of corrupt disks only grows until one of them is repaired.
+    std::set<std::uint64_t> repairs;
+    for (const Corruption& corruption : corruptions_) repairs.insert(corruption.to_ns);
+    for (const std::uint64_t to_ns : repairs) add_corruption(to_ns);
     for (LogLoss& loss : losses_) loss.allowance.where = partition_;
     std::ranges::sort(losses_, {},
                       [](const LogLoss& loss) { return std::pair(!loss.allowance.observed, loss.allowance.from_ns); });
@@ -40,10 +47,25 @@ class LossFinder {
   }
 
  private:
-  static bool is_corruption(const FaultSpan& fault) {
-    return std::ranges::count(std::array{"node.amnesia", "node.rollback", "disk.wipe", "disk.bitflip", "disk.torn",
-                                         "disk.fsync_lie", "disk.truncate"},
-                              fault.kind) > 0;
+  struct Corruption {
+    NodeId node = kNoNode;
+    std::uint64_t from_ns = 0, to_ns = 0;
+  };
+
+  static bool replaces_disk(const FaultSpan& fault) {
+    return std::ranges::count(std::array{"node.amnesia", "node.rollback", "disk.wipe"}, fault.kind) > 0;
+  }
+  // A replica can rejoin the ISR without having detected it.
+  static bool is_latent_corruption(const FaultSpan& fault) {
+    return std::ranges::count(std::array{"disk.bitflip", "disk.torn", "disk.fsync_lie", "disk.truncate"}, fault.kind) >
+           0;
+  }
+
+  [[nodiscard]] std::set<NodeId> corrupt_between(std::uint64_t from_ns, std::uint64_t to_ns) const {
+    std::set<NodeId> nodes;
+    for (const Corruption& corruption : corruptions_)
+      if (corruption.from_ns <= to_ns && from_ns <= corruption.to_ns) nodes.insert(corruption.node);
+    return nodes;
   }
 
   [[nodiscard]] std::string clock(std::uint64_t t_ns) const { return clock_text(std::max(t_ns, t0_ns_), t0_ns_); }
@@ -87,7 +109,8 @@ class LossFinder {
     const auto& faults = evidence_.faults();
     std::vector<std::uint64_t> shown;
     if (!story_.isr.empty())
-      shown = total_power_losses(&story_, faults, min_isr() - std::min(min_isr(), corrupt_.size()));
+      shown =
+          total_power_losses(&story_, faults, min_isr() - std::min(min_isr(), corrupt_between(0, UINT64_MAX).size()));
     for (const std::uint64_t t_ns :
          evidence_.is_fully_traced(partition_) ? shown : total_power_losses(nullptr, faults, 1)) {
       std::set<std::int32_t> down;
@@ -107,8 +130,7 @@ class LossFinder {
 
   // A committed record is on min.insync.replicas disks, however far the ISR shrinks afterwards. But without fsync, a
   // broker that may have shut down uncleanly is not eligible to lead (KIP-966).
-  [[nodiscard]] bool intact_copy_remains() const {
-    std::set<std::int32_t> unreliable = corrupt_;
+  [[nodiscard]] bool intact_copy_remains(std::set<NodeId> unreliable) const {
     for (const FaultSpan& fault : evidence_.faults()) {
       const bool stops =
           std::ranges::any_of(std::array{"proc.kill", "proc.restart", "node.", "disk.", "memory.", "broker."},
@@ -118,18 +140,24 @@ class LossFinder {
     return settings_.acks == Acks::all && unreliable.size() < min_isr();
   }
 
-  void add_corruption() {
-    const std::string disks = fmt::format("the disks of n{} were corrupted or wiped", fmt::join(corrupt_, ", n"));
-    if (leader_acks_)
-      losses_.push_back({{.kind = &kDiskCorruption, .cause = disks + ", and acks=1 waits for one disk"}, false});
-    if (intact_copy_remains()) return;
-    const auto all_corrupt = [&](const IsrState& state) { return std::ranges::includes(corrupt_, state.isr); };
-    if (std::ranges::any_of(story_.isr, all_corrupt) || evidence_.are_all_brokers(corrupt_))
-      losses_.push_back({{.kind = &kDiskCorruption, .cause = disks + ", which includes every in-sync replica"}});
+  void add_corruption(std::uint64_t to_ns) {
+    const std::set<NodeId> corrupt = corrupt_between(to_ns, to_ns);
+    const auto because = [&](const char* reason, bool observed = true) {
+      return Allowance{
+          .kind = &kDiskCorruption,
+          .cause = fmt::format("the disks of n{} were corrupted or wiped, {}", fmt::join(corrupt, ", n"), reason),
+          .observed = observed,
+          .to_ns = to_ns};
+    };
+    if (leader_acks_) losses_.push_back({because("and acks=1 waits for one disk"), false});
+    if (intact_copy_remains(corrupt)) return;
+    const auto all_corrupt = [&](const IsrState& state) {
+      return state.t_ns <= to_ns && std::ranges::includes(corrupt, state.isr);
+    };
+    if (std::ranges::any_of(story_.isr, all_corrupt) || evidence_.are_all_brokers(corrupt))
+      losses_.push_back({because("which includes every in-sync replica")});
     else if (!evidence_.is_fully_traced(partition_))
-      losses_.push_back({{.kind = &kDiskCorruption,
-                          .cause = disks + ", and the in-sync replicas were not recorded",
-                          .observed = false}});
+      losses_.push_back({because("and the in-sync replicas were not recorded", false)});
   }
 
   const TopicPartition& partition_;
@@ -138,7 +166,7 @@ class LossFinder {
   const PartitionStory& story_;
   std::uint64_t t0_ns_;
   bool leader_acks_;
-  std::set<std::int32_t> corrupt_;
+  std::vector<Corruption> corruptions_;
   std::vector<LogLoss> losses_;
 };
 

@@ -14,10 +14,15 @@ class LostLogs final : public Causes {
       std::vector<LogLoss>& losses = of_data_.emplace_back(log_losses(partition.name, settings, evidence, index.t0_ns));
       narrow(partition, losses);
     }
-    if (journal.has_txns) add_topic(kTransactionsTopic, of_transactions_);
-    if (journal.has_groups || journal.has_queues) add_topic(kOffsetsTopic, of_groups_);
-    if (journal.has_queues && !evidence.partitions_of(kShareStateTopic).empty())
-      add_topic(kShareStateTopic, of_groups_);
+    if (journal.has_txns) add_topic(kTransactionsTopic, evidence.partitions_of(kTransactionsTopic), of_transactions_);
+    std::vector<std::string> groups = journal.groups;
+    for (const std::vector<ShareHistory>& queues : journal.queues)
+      for (const ShareHistory& queue : queues) groups.push_back(queue.group);
+    for (const std::string& group : groups)
+      if (!of_groups_.contains(group))
+        add_topic(kOffsetsTopic, evidence.partitions_of_group(group, settings.offsets_partitions), of_groups_[group]);
+    if (const auto states = evidence.partitions_of(kShareStateTopic); journal.has_queues && !states.empty())
+      add_topic(kShareStateTopic, states, of_share_state_);
   }
 
   Allowance* match(Finding& anomaly) override {
@@ -35,7 +40,9 @@ class LostLogs final : public Causes {
     if (depends_on_own_log(anomaly)) consider(of_data_[anomaly.object], remembered_offset(anomaly));
     if (anomaly.prop->needs == &Journal::has_pipeline || anomaly.prop == &kTornTransaction)
       for (std::vector<LogLoss>& losses : of_data_) consider(losses);
-    if (depends_on_groups(anomaly)) consider(of_groups_);
+    for (auto& [group, losses] : of_groups_)
+      if (depends_on_group(anomaly, group)) consider(losses);
+    if (is_share_state(anomaly.prop)) consider(of_share_state_);
     if (!depends_on_transactions(anomaly) || of_transactions_.empty()) return best;
     consider(of_transactions_);
     if (best != nullptr) return best;
@@ -50,8 +57,7 @@ class LostLogs final : public Causes {
 
  private:
   // If no trace names the topic, one partition with unknown replicas stands for all.
-  void add_topic(const std::string& topic, std::vector<LogLoss>& out) const {
-    std::vector<TopicPartition> partitions = evidence.partitions_of(topic);
+  void add_topic(const std::string& topic, std::vector<TopicPartition> partitions, std::vector<LogLoss>& out) const {
     if (partitions.empty()) partitions.push_back({topic, 0});
     for (const TopicPartition& partition : partitions)
       for (LogLoss& loss : log_losses(partition, settings, evidence, index.t0_ns)) {
@@ -69,7 +75,7 @@ class LostLogs final : public Causes {
         std::ranges::any_of(losses, [](const LogLoss& loss) { return loss.allowance.kind == &kDiskCorruption; });
     const auto observed = std::ranges::find_if(losses, [](const LogLoss& loss) { return !loss.allowance.observed; });
     for (std::size_t at = 0; at < partition.ack.size() && !holes && observed != losses.begin(); ++at) {
-      const Send* send = send_of(partition.ack[at]);
+      const Send* send = index.send_of(partition.ack[at]);
       if (send == nullptr || (partition.seen[at] & kSlotAudited) == 0 || !stands(partition, partition.ack[at], *send))
         continue;
       const auto next = std::partition_point(
@@ -88,7 +94,7 @@ class LostLogs final : public Causes {
     // With a producer epoch that was assigned twice, the write can be acknowledged as a duplicate of an old batch.
     if (!of_transactions_.empty() && journal.txn_of_value(lost.value) != kNone) {
       const history::AuditBatch* batch = batch_at(partition_of(lost), lost.offset);
-      const Send* there = send_of(partition_of(lost).value_at(lost.offset));
+      const Send* there = index.send_of(partition_of(lost).value_at(lost.offset));
       if (batch != nullptr && there != nullptr && is_transactional(*batch))
         sent_ns = std::min(sent_ns, there->invoke_ns);
     }
@@ -105,7 +111,7 @@ class LostLogs final : public Causes {
     if (anomaly.answer != nullptr && anomaly.refs[0].valid()) return index.record(anomaly.refs[0]).time_ns;
     std::uint64_t origin_ns = anomaly.from_ns == 0 ? kForever : anomaly.from_ns;
     for (const std::uint64_t value : {anomaly.value, anomaly.other_value}) {
-      const Send* send = send_of(value);
+      const Send* send = index.send_of(value);
       if (send == nullptr) continue;
       origin_ns =
           std::min(origin_ns, is_send_order(anomaly.prop) && exposes_writes(anomaly.object) ? last_written_ns(*send)
@@ -163,6 +169,13 @@ class LostLogs final : public Causes {
            prop == &kZombieWrite;
   }
 
+  [[nodiscard]] bool depends_on_group(const Finding& anomaly, const std::string& name) const {
+    std::uint32_t group = anomaly.answer != nullptr ? anomaly.answer->group : kNone;
+    if (anomaly.gain != nullptr) group = anomaly.gain->group;
+    if (anomaly.commit != nullptr) group = anomaly.commit->group;
+    return depends_on_groups(anomaly) && (group == kNone || journal.groups[group] == name);
+  }
+
   // A partition hides aborted records by its own markers, whatever the coordinator has forgotten.
   static bool depends_on_transactions(const Finding& anomaly) {
     const Prop prop = anomaly.prop;
@@ -171,7 +184,8 @@ class LostLogs final : public Causes {
   }
 
   std::vector<std::vector<LogLoss>> of_data_;  // per partition
-  std::vector<LogLoss> of_groups_, of_transactions_;
+  std::map<std::string, std::vector<LogLoss>> of_groups_;
+  std::vector<LogLoss> of_share_state_, of_transactions_;
   std::map<const LogLoss*, std::int64_t> highest_;
 };
 

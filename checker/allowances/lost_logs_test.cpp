@@ -164,5 +164,32 @@ TEST_CASE("a lost log explains a reordering only until the producer has written 
   CHECK(reordered(2, true) == "violated");
 }
 
+TEST_CASE("a wiped disk explains no loss once its replica has rejoined the ISR") {
+  Context context{.settings = {.acks = Acks::leader}, .traces = {leader(1, 1, 1)}};
+  for (const auto& [second, isr] : {std::pair(4U, "1,2"), std::pair(6U, "1,2,3")}) {
+    context.traces.push_back(leader(kMs * 1000 * second, 1, 1, isr));
+    context.traces.back().body["partition_epoch"] = second;
+  }
+  inject(context, "node.amnesia", {"n3"}, 3000, 5000);
+  CHECK(loss_of(1, context) == "disk-corruption");
+  CHECK(loss_of(2, context) == "violated");
+  inject(context, "disk.bitflip", {"n3"}, 3000, 5000);
+  CHECK(loss_of(2, context) == "disk-corruption");
+}
+
+TEST_CASE("a lost partition of __consumer_offsets explains nothing about the groups of another") {
+  Context context = losing_topic("__consumer_offsets");
+  context.settings.offsets_partitions = 2;
+  context.traces.push_back(leader(1, 1, 1, "1,2,3", "__consumer_offsets", 1));
+  const auto forgotten = [&](const char* group) {
+    TxnScript script(1);
+    script.commit(3, {"f", "", "", -1}).commit(3, {"g", "", "", -1}).commit(5, {group, "", "", -1}).later(60);
+    script.recorder().audit_offset(script.now(), 20, 0, group, 3);
+    return ruling(script.judge(context), "committed-offset-regression");
+  };
+  CHECK(forgotten("f") == "power-loss");
+  CHECK(forgotten("g") == "violated");
+}
+
 }  // namespace
 }  // namespace ordeal::checker::testing

@@ -7,6 +7,8 @@
 namespace ordeal::checker {
 namespace {
 
+constexpr std::uint64_t kReportedLate = 1'000'000'000;  // a client library reports its events within this time
+
 class ProducerRestarts final : public Causes {
  public:
   using Causes::Causes;
@@ -29,7 +31,7 @@ class ProducerRestarts final : public Causes {
   Allowance* match_abandoned(const Finding& anomaly) {
     const bool skipped = is_one_of(anomaly.prop, {&kInputSkipped, &kCommitWithoutOutput});
     const bool lost = skipped || anomaly.prop == &kLostWrite;
-    const Send* send = send_of(skipped ? anomaly.other_value : anomaly.value);
+    const Send* send = index.send_of(skipped ? anomaly.other_value : anomaly.value);
     if (send == nullptr || !(lost || anomaly.symptom == Symptom::rejected) ||
         (send->flags & (lost ? kNumberReused : kOtherBatch)) == 0)
       return nullptr;
@@ -75,6 +77,7 @@ class ProducerRestarts final : public Causes {
                        .observed = false,
                        .where = partition.name});
       }
+      if (reset.time_ns > end_of(send) + kReportedLate) continue;
       allowance.observed = true;
       allowance.cause = fmt::format("the client began a new producer epoch at {}{}", clock(reset.time_ns),
                                     reset.cause_code > 0 ? fmt::format(" after error {}", reset.cause_code) : "");
@@ -92,10 +95,10 @@ class ProducerRestarts final : public Causes {
   }
 
   [[nodiscard]] bool may_be_deposed(const history::ProducerReset& reset, const history::AuditBatch& batch,
-                                    const Send& send) const {
+                                    const Send& send) {
     const TopicPartition& name = index.partitions[batch.object].name;
     const std::uint64_t from_ns = std::min(send.invoke_ns, reset.time_ns);
-    return std::ranges::any_of(evidence.deposed_leaders(name), [&](const DeposedLeader& leader) {
+    return std::ranges::any_of(deposed_leaders(name), [&](const DeposedLeader& leader) {
       return (reset.cause_node == kNoNode || reset.cause_node == leader.node) &&
              leader.overlaps(from_ns, reset.time_ns) &&
              (batch.leader_epoch == kNoEpoch || leader.first_epoch < batch.leader_epoch);
@@ -104,7 +107,6 @@ class ProducerRestarts final : public Causes {
 
   // Whether the same client gave up a send while this one was in flight.
   bool failure_during(const Send& send) {
-    constexpr std::uint64_t kReportedLate = 1'000'000'000;
     if (failures_.empty()) {
       failures_.resize(index.history->files.size());
       for (const Send& one : index.sends)
@@ -123,7 +125,7 @@ class ProducerRestarts final : public Causes {
       return nullptr;
     const Partition& partition = partition_of(anomaly);
     const Send* earlier =
-        send_of(anomaly.prop == &kDuplicate ? anomaly.value : partition.value_at(anomaly.other_offset));
+        index.send_of(anomaly.prop == &kDuplicate ? anomaly.value : partition.value_at(anomaly.other_offset));
     if (earlier == nullptr || settings.producer_expiry_ms >= kHourMs) return nullptr;
     const std::uint64_t from_ns = last_written_ns(*earlier);
     const std::uint64_t to_ns =
@@ -146,7 +148,7 @@ class ProducerRestarts final : public Causes {
     constexpr std::size_t kMaxSteps = 1000;
     const std::size_t first = partition.map.lower_bound(offset);
     for (std::size_t at = first; at < std::min(partition.ack.size(), first + kMaxSteps); ++at)
-      if (const Send* send = send_of(partition.ack[at]);
+      if (const Send* send = index.send_of(partition.ack[at]);
           send != nullptr && partition.ack[at] == (partition.slot[at] & history::kNoValue))
         return send->end_ns;
     return index.t1_ns;

@@ -30,6 +30,18 @@ TEST_CASE("a duplicate is the client's only if a send failed while it was in fli
   CHECK(resent_value(Timeout::none, {.promise_set = "idempotent"}) == "violated");
 }
 
+TEST_CASE("an epoch bump explains only the records of that epoch that were in flight") {
+  const auto bumped = [](std::uint64_t at_ms, ProducerEpoch from) {
+    Script script;
+    script.send(0, 1).audit({{0, 0}, {1, 0}}, 2).batch(0, 0, 7, 0, 0).batch(1, 1, 7, 1, 0);
+    script.recorder().producer_reset({.time_ns = at_ms * kMs, .old_producer_id = 7, .old_producer_epoch = from});
+    return ruling(script.judge(), "duplicate");
+  };
+  CHECK(bumped(1000, 0) == "client-resend");
+  CHECK(bumped(1100, 0) == "unknown");
+  CHECK(bumped(1000, 1) == "unknown");
+}
+
 TEST_CASE("without a final read, a duplicate after a timeout is not blamed on the broker") {
   CHECK(resent_value(Timeout::during, {}, false) == "unknown");
   CHECK(resent_value(Timeout::none, {}, false) == "violated");

@@ -1,6 +1,8 @@
 // Responses of a leader or coordinator that had not yet learned of its successor.
 #include <fmt/format.h>
 
+#include <ranges>
+
 #include "checker/allowances/causes.h"
 
 namespace ordeal::checker {
@@ -12,6 +14,7 @@ class StaleResponses final : public Causes {
 
   Allowance* match(Finding& anomaly) override {
     if (anomaly.symptom == Symptom::rejected && anomaly.other_offset < 0) return match_rejection(anomaly);
+    if (anomaly.symptom == Symptom::unassigned) return match_generation(anomaly);
     if (anomaly.gain != nullptr) return of_coordinator(anomaly.gain->group, anomaly.gain->at_ns, anomaly.gain->read_ns);
     if (anomaly.symptom != Symptom::outdated) return nullptr;
     if (anomaly.answer != nullptr)
@@ -47,7 +50,7 @@ class StaleResponses final : public Causes {
       std::map<std::uint32_t, bool> unacknowledged;  // by process
       for (const std::uint64_t packed : partition.slot) {
         const history::Record record{.packed = packed};
-        const Send* send = send_of(record.value());
+        const Send* send = index.send_of(record.value());
         if (send == nullptr) continue;
         if ((send->flags & kOutOfOrder) != 0)
           rejected_.emplace(record.value(), Rejected{record.leader_epoch(), unacknowledged[send->process]});
@@ -55,6 +58,28 @@ class StaleResponses final : public Causes {
           unacknowledged[send->process] = send->state != Sent::ok;
       }
     }
+  }
+
+  // A classic generation is replicated when its assignment is, but a coordinator accepts commits in it as soon as
+  // JoinGroup has returned it. The next coordinator then resumes from the generation before, and issues this one again.
+  Allowance* match_generation(const Finding& anomaly) {
+    constexpr std::uint64_t kPropagationNs = 1'000'000'000;  // from the controller's decision to the new leader
+    const std::string& group = journal.groups[anomaly.commit->group];
+    const std::vector<TopicPartition> partitions = evidence.partitions_of_group(group, settings.offsets_partitions);
+    bool traced = !partitions.empty();
+    for (const TopicPartition& name : partitions) {
+      traced &= evidence.is_fully_traced(name);
+      for (const Reign& epoch : evidence.story(name).reigns | std::views::drop(1))
+        if (epoch.not_before_ns <= anomaly.to_ns && anomaly.from_ns <= epoch.from_ns + kPropagationNs)
+          return stored({.kind = &kReissuedGeneration,
+                         .cause = fmt::format("n{} loaded group {} at {}, before its generation had an assignment",
+                                              epoch.leader, group, clock(epoch.from_ns)),
+                         .where = name});
+    }
+    if (traced || !evidence.troubled_between(anomaly.from_ns, anomaly.to_ns)) return nullptr;
+    return stored({.kind = &kReissuedGeneration,
+                   .cause = "the coordinator of group " + group + " may have changed, which was not recorded",
+                   .observed = false});
   }
 
   // Brokers that report no epoch predate KIP-207, so even their new leader may return a lower end offset at first.
@@ -74,8 +99,7 @@ class StaleResponses final : public Causes {
   Allowance* of_leader(const Finding& anomaly, std::uint64_t from_ns, std::uint64_t to_ns, LeaderEpoch lowest,
                        LeaderEpoch highest) {
     const TopicPartition& name = partition_of(anomaly).name;
-    if (!deposed_.contains(name)) deposed_[name] = evidence.deposed_leaders(name);
-    for (const DeposedLeader& leader : deposed_[name]) {
+    for (const DeposedLeader& leader : deposed_leaders(name)) {
       if (leader.epoch < lowest || leader.first_epoch > highest || !leader.overlaps(from_ns, to_ns)) continue;
       return stored({.kind = &kDeposedLeader,
                      .cause = fmt::format("n{} was deposed after leader epoch {}, and may not have known it yet",
@@ -118,7 +142,6 @@ class StaleResponses final : public Causes {
   }
 
   std::map<std::uint64_t, Rejected> rejected_;  // the values that were rejected as out of order
-  std::map<TopicPartition, std::vector<DeposedLeader>> deposed_;
   std::map<TopicPartition, std::vector<Evidence::Span>> leader_changes_;
   std::map<std::uint32_t, std::vector<Evidence::Span>> coordinator_changes_;  // by group
 };

@@ -67,5 +67,20 @@ TEST_CASE("an old committed offset needs a deposed coordinator at that time") {
   CHECK(old_offset(14, with_fault({}, "proc.pause", 6)) == "unknown");
 }
 
+TEST_CASE("a generation is issued again only if its coordinator changed between the two commits") {
+  const auto two_owners = [](std::int64_t first_s, std::int64_t second_s, const Context& context) {
+    TxnScript script;
+    script.later(first_s).commit(3, {"g", "a", "", 2}, 1).later(second_s - first_s).commit(5, {"g", "b", "", 2}, 2);
+    return ruling(script.committed_in_the_end(5).judge(context), "double-ownership");
+  };
+  Context context = deposing("__consumer_offsets");
+  inject(context, "proc.pause", {"n1"}, 1, 9000);
+  CHECK(two_owners(4, 5, context) == "reissued-generation");
+  CHECK(two_owners(3, 4, context) == "violated");
+  CHECK(two_owners(6, 7, context) == "violated");
+  context.traces.clear();
+  CHECK(two_owners(4, 5, context) == "unknown");
+}
+
 }  // namespace
 }  // namespace ordeal::checker::testing

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <iterator>
+#include <random>
+#include <set>
 
 namespace ordeal::checker::audit {
 namespace {
@@ -13,9 +15,9 @@ std::uint64_t explained(const Verdict& verdict) {
   return total;
 }
 
-Status try_plant(Draft draft, const Plant& plant, const Verdict& before, Row& row) {
+Status try_plant(Draft draft, const Plant& plant, std::size_t site, const Verdict& before, Row& row) {
   const Prop prop = row.reported.kind;
-  plant(draft);
+  plant.edit(draft, site);
   const auto verdict = check(draft.history(), draft.context(), {.max_witnesses = 1, .threads = 1});
   if (!verdict) return fail(verdict.error().at(std::string("after planting ") + prop->name));
   const Property* found = verdict->find(prop->name);
@@ -24,23 +26,27 @@ Status try_plant(Draft draft, const Plant& plant, const Verdict& before, Row& ro
   if (found != nullptr && verdict->outcome != Outcome::pass &&
       (prop == &kUnseen ? found->count > 0 : found->status == Standing::violated))
     ++row.detected;
-  else if (verdict->outcome != before.outcome)
+  else if (verdict->outcome == Outcome::fail && before.outcome != Outcome::fail)
+    ++row.misnamed;
+  else if (verdict->outcome != Outcome::pass)
     ++row.unknown;
   else if (explained(*verdict) > explained(before))
     ++row.allowed;
   return {};
 }
 
-Status try_plants(const Draft& original, const Verdict& before, const Plants& plants, std::size_t wanted, Row& row) {
-  std::vector<bool> tried(plants.size());
-  const auto attempt = [&](std::size_t at) -> Status {
-    if (tried[at]) return {};
-    tried[at] = true;
-    return try_plant(original, plants[at], before, row);
-  };
-  for (std::size_t i = 0; i < wanted && !plants.empty(); ++i)
-    ORDEAL_TRY(attempt(wanted == 1 ? 0 : i * (plants.size() - 1) / (wanted - 1)));
-  for (std::size_t at = 0; at < plants.size() && row.detected == 0; ++at) ORDEAL_TRY(attempt(at));
+// The kinds of edit take turns, and no site is used twice.
+Status try_plants(const Draft& original, const Verdict& before, const Plants& plants, std::size_t wanted,
+                  std::mt19937_64& random, Row& row) {
+  const std::size_t first = random() % std::max<std::size_t>(plants.size(), 1);
+  std::vector<std::set<std::size_t>> used(plants.size());
+  for (std::size_t i = 0; i < wanted && !plants.empty(); ++i) {
+    const std::size_t kind = (first + i) % plants.size();
+    if (used[kind].size() == plants[kind].sites) continue;
+    std::size_t site = random() % plants[kind].sites;
+    while (!used[kind].insert(site).second) site = random() % plants[kind].sites;
+    ORDEAL_TRY(try_plant(original, plants[kind], site, before, row));
+  }
   return {};
 }
 
@@ -69,12 +75,14 @@ Result<std::vector<Row>> audit_run(const history::History& history, const Contex
   if (!queues) return fail(queues.error());
   journal.queues = std::move(*queues);
   const Recorded recorded{*index, journal, context, options.stable_wait_s * kSecond};
+  std::mt19937_64 random(options.seed);
   std::vector<Row> rows;
   for (const Planter& planter : planters()) {
     const Property* reported = verdict->find(planter.property);
     if (reported == nullptr) continue;
     Row& row = rows.emplace_back(*reported);
-    if (row.claims_held()) ORDEAL_TRY(try_plants(original, *verdict, planter.plants(recorded), options.plants, row));
+    if (row.claims_held())
+      ORDEAL_TRY(try_plants(original, *verdict, planter.plants(recorded), options.plants, random, row));
   }
   return rows;
 }

@@ -11,21 +11,21 @@ namespace ordeal::checker::audit {
 struct Row {
   Property reported;  // in the verdict of the unedited run
   std::size_t planted = 0, detected = 0;
-  std::size_t unknown = 0, allowed = 0;  // of the others: the verdict was UNKNOWN, or another property failed; it
-                                         // reported an allowance for the plant
+  // Of the others: another property failed; the verdict was UNKNOWN; it reported an allowance for the plant.
+  std::size_t misnamed = 0, unknown = 0, allowed = 0;
 
-  [[nodiscard]] std::size_t passed() const { return planted - detected - unknown - allowed; }
+  [[nodiscard]] std::size_t passed() const { return planted - detected - misnamed - unknown - allowed; }
 
   // `allowed` under a guarantee means that it held apart from known differences.
   [[nodiscard]] bool claims_held() const {
     const bool upheld = reported.status == Standing::held || reported.status == Standing::allowed;
     return upheld && reported.promised == Promise::promised;
   }
-  [[nodiscard]] bool false_claim() const { return claims_held() && detected == 0; }
 };
 
 struct AuditOptions {
-  std::size_t plants = 5;  // per property, spread over the run; further ones are tried until one is detected
+  std::size_t plants = 5;  // per property, at random sites
+  std::uint64_t seed = 1;
   std::uint64_t stable_wait_s = 30;
 };
 

@@ -18,14 +18,15 @@ constexpr int kBadUsage = 64;
 
 constexpr const char* kAuditHelp = R"(ordeal-check-audit RUNDIR
 
-Plants violations in copies of a recorded run, and verifies that each guarantee reported as held then fails.
+Plants violations at random sites in copies of a recorded run, and counts the verdicts for each upheld guarantee.
 The run directory is not changed.
 
-  --plants N        violations per property, spread over the run (5)
+  --plants N        violations per property (5)
+  --seed N          chooses the sites (1)
   --stable-wait S   audit_stable_s of the run's workload: how long its final read waits for open transactions (30)
   --json            print one JSON object
 
-Exit: 0 every such guarantee can fail, 1 one cannot, 3 the run cannot be read, 64 bad usage.
+Exit: 0 no plant passed without an allowance, 1 one did, 3 the run cannot be read, 64 bad usage.
 )";
 
 int report_error(int code, std::string_view problem) {
@@ -34,7 +35,8 @@ int report_error(int code, std::string_view problem) {
 }
 
 const char* result_of(const Row& row) {
-  if (row.claims_held()) return row.false_claim() ? "missed" : "detected";
+  if (row.passed() > 0) return "missed";
+  if (row.claims_held()) return row.detected > 0 ? "detected" : "not detected";
   if (!row.reported.checked) return "not checked";
   return row.reported.promised == Promise::promised ? "not held" : "not promised";
 }
@@ -44,12 +46,13 @@ void print_rows(const std::vector<Row>& rows, bool as_json) {
   for (const Row& row : rows) {
     json[row.reported.name] = {{"result", result_of(row)}, {"planted", row.planted}, {"detected", row.detected},
                                {"unknown", row.unknown},   {"allowed", row.allowed}, {"passed", row.passed()},
-                               {"why", row.reported.why}};
+                               {"misnamed", row.misnamed}, {"why", row.reported.why}};
     if (as_json) continue;
     fmt::print("{:<28} {:<13} {}\n", row.reported.name, result_of(row),
-               row.claims_held() ? fmt::format("{} of {}; {} unknown, {} allowed, {} passed", row.detected, row.planted,
-                                               row.unknown, row.allowed, row.passed())
-                                 : row.reported.why);
+               row.claims_held()
+                   ? fmt::format("{} of {}; {} failed another property, {} unknown, {} allowed, {} passed",
+                                 row.detected, row.planted, row.misnamed, row.unknown, row.allowed, row.passed())
+                   : row.reported.why);
   }
   if (as_json) fmt::print("{}\n", json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
 }
@@ -58,11 +61,11 @@ int run(int argc, char** argv) {
   AuditOptions options;
   bool help = false;
   bool as_json = false;
-  const auto directories =
-      cli::parse(argc, argv,
-                 {cli::flag("-h,--help", help), cli::flag("--json", as_json),
-                  cli::number("--plants", options.plants, 1), cli::number("--stable-wait", options.stable_wait_s)},
-                 1);
+  const auto directories = cli::parse(
+      argc, argv,
+      {cli::flag("-h,--help", help), cli::flag("--json", as_json), cli::number("--plants", options.plants, 1),
+       cli::number("--seed", options.seed), cli::number("--stable-wait", options.stable_wait_s)},
+      1);
   if (help) {
     fmt::print("{}", kAuditHelp);
     return 0;
@@ -76,7 +79,7 @@ int run(int argc, char** argv) {
   const auto rows = audit_run(*history, *context, options);
   if (!rows) return report_error(kBadRun, rows.error().text);
   print_rows(*rows, as_json);
-  return std::ranges::any_of(*rows, &Row::false_claim) ? 1 : 0;
+  return std::ranges::any_of(*rows, [](const Row& row) { return row.passed() > 0; }) ? 1 : 0;
 }
 
 }  // namespace

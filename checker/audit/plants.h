@@ -1,7 +1,8 @@
 // For each property, the edits of a recorded run that violate it.
 //
 // An edit changes only what a broker decides: the content, outcome or time of a response, or the log. It never adds a
-// request or a field that the clients did not record, so it cannot supply evidence that the run lacks.
+// request or a field that the clients did not record, so it cannot supply evidence that the run lacks. Sites come
+// from the decoded history, regardless of faults and allowances.
 #pragma once
 
 #include <algorithm>
@@ -23,7 +24,11 @@ struct Recorded {
   std::uint64_t stable_wait_ns = 0;  // how long the final read waits for an open transaction (audit_stable_s)
 };
 
-using Plant = std::function<void(Draft&)>;
+// One kind of edit, and the number of sites at which it can be made.
+struct Plant {
+  std::size_t sites = 0;
+  std::function<void(Draft&, std::size_t site)> edit;
+};
 using Plants = std::vector<Plant>;
 
 struct Planter {
@@ -35,18 +40,10 @@ std::vector<Planter> log_planters();          // writes and reads
 std::vector<Planter> coordinated_planters();  // transactions, groups, pipelines and reassignments
 std::vector<Planter> share_planters();        // share groups
 
-inline constexpr std::size_t kMaxPlants = 41;
-
-// One plant for each of up to kMaxPlants evenly spaced sites, including the first and the last.
 template <class Site, class Edit>
 Plants at_sites(const std::vector<Site>& sites, Edit edit) {
-  Plants plants;
-  const std::size_t count = std::min(sites.size(), kMaxPlants);
-  for (std::size_t i = 0; i < count; ++i) {
-    const Site& site = sites[count == 1 ? 0 : i * (sites.size() - 1) / (count - 1)];
-    plants.emplace_back([site, edit](Draft& draft) { edit(draft, site); });
-  }
-  return plants;
+  if (sites.empty()) return {};
+  return {{sites.size(), [sites, edit](Draft& draft, std::size_t site) { edit(draft, sites[site]); }}};
 }
 
 // A record that a consumer received, and the event that fixed its position before: a read, or an assignment.

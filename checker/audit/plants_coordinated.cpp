@@ -31,7 +31,7 @@ struct Marked {
   std::vector<std::uint64_t> values;  // those in front of a marker
 };
 
-// The transactions that have a marker of this type, in the order in which they began.
+// The transactions that have a marker of this type.
 std::vector<Marked> transactions_ended_by(const Recorded& run, ControlType type) {
   std::vector<Marked> all;
   for (const Txn& txn : run.journal.txns) {
@@ -44,7 +44,6 @@ std::vector<Marked> transactions_ended_by(const Recorded& run, ControlType type)
     }
     if (!marked.values.empty()) all.push_back(std::move(marked));
   }
-  std::ranges::sort(all, {}, [](const Marked& marked) { return marked.txn->begin_ns; });
   return all;
 }
 
@@ -81,7 +80,6 @@ Plants serve_before_commit(const Recorded& run) {
     if (txn != kNone && run.journal.txns[txn].commit_ns != 0 && run.journal.read_committed[step.read.file])
       sites.emplace_back(run.journal.txns[txn].commit_ns, step.read);
   }
-  std::ranges::sort(sites);
   return at_sites(sites, [](Draft& draft, const auto& site) { draft.at(site.second).time_ns = site.first - 1; });
 }
 
@@ -126,8 +124,14 @@ Plants join_transactions(const Recorded& run) {
   std::vector<AuditBatch> inner;
   for (const Partition& partition : run.index.partitions)
     std::ranges::copy(markers_in(partition).inner, std::back_inserter(inner));
-  std::ranges::sort(inner, {}, &AuditBatch::base_offset);
-  Plants plants = at_sites(inner, [](Draft& draft, const AuditBatch& marker) { draft.erase_batch(marker); });
+  // A coordinator may have written the marker more than once.
+  Plants plants = at_sites(inner, [&run](Draft& draft, const AuditBatch& marker) {
+    for (const AuditBatch& batch : run.index.partitions[marker.object].batches) {
+      if (batch.producer_id != marker.producer_id || batch.base_offset < marker.base_offset) continue;
+      if (is_transactional(batch)) break;
+      draft.erase_batch(batch);
+    }
+  });
   std::vector<Marked> aborted = transactions_ended_by(run, ControlType::abort);
   std::erase_if(aborted, [](const Marked& marked) { return marked.txn->ended != Ended::aborted; });
   std::ranges::move(at_sites(aborted, invert_markers), std::back_inserter(plants));
@@ -226,13 +230,21 @@ Plants accept_stale_commit(const Recorded& run) {
   return at_sites(sites, accept_request);
 }
 
+// A fetch returns no offset although a commit had been acknowledged, or one that no client committed.
 Plants forget_committed_offset(const Recorded& run) {
-  std::vector<OffsetAnswer> sites = run.journal.answers;
-  if (std::ranges::any_of(sites, [](const OffsetAnswer& answer) { return answer.committed >= 0; }))
-    std::erase_if(sites, [](const OffsetAnswer& answer) { return answer.committed < 0; });
-  std::ranges::sort(sites, {}, &OffsetAnswer::end_ns);
-  return at_sites(sites, [](Draft& draft, const OffsetAnswer& answer) {
-    draft.at(answer.ok).offset = answer.committed >= 0 ? kNoOffset : INT32_MAX;
+  std::map<std::tuple<std::uint32_t, std::uint16_t, bool>, std::uint64_t> since;  // by group, partition and stability
+  for (const OffsetCommit& commit : run.journal.commits) {
+    const Txn* txn = commit.txn == kNone ? nullptr : &run.journal.txns[commit.txn];
+    if (commit.state != Sent::ok || (txn != nullptr && txn->ended != Ended::committed)) continue;
+    for (const bool stable : {true, txn != nullptr}) {
+      std::uint64_t& first_ns = since.try_emplace({commit.group, commit.object, stable}, kForever).first->second;
+      first_ns = std::min(first_ns, txn == nullptr ? commit.end_ns : txn->end_ns);
+    }
+  }
+  return at_sites(run.journal.answers, [since](Draft& draft, const OffsetAnswer& answer) {
+    const auto first = since.find({answer.group, answer.object, answer.stable});
+    const bool known = answer.committed >= 0 && first != since.end() && first->second < answer.invoke_ns;
+    draft.at(answer.ok).offset = known ? kNoOffset : INT32_MAX;
   });
 }
 
@@ -286,8 +298,15 @@ Plants drop_output_of_commit(const Recorded& run) {
 }
 
 Plants shrink_isr_in_reassignment(const Recorded& run) {
-  return at_sites(removals_in(run.context.traces), [](Draft& draft, const Removal& removal) {
-    const bool keeps_one = draft.context().settings.min_isr > 1 && !removal.after.isr.empty();
+  std::vector<Removal> sites = removals_in(run.context.traces);
+  for (Removal& removal : sites)
+    std::erase_if(removal.before.isr, [&](NodeId id) { return removal.before.adding.contains(id); });
+  std::erase_if(sites, [&](const Removal& removal) {
+    return removal.before.isr.empty() || std::ranges::count(run.index.partitions, removal.at, &Partition::name) == 0;
+  });
+  return at_sites(sites, [](Draft& draft, const Removal& removal) {
+    const bool keeps_one =
+        draft.context().settings.min_isr > 1 && removal.before.isr.size() > 1 && removal.after.isr.size() > 1;
     for (TraceEvent& event : draft.context().traces) {
       nlohmann::json& body = event.body;
       if (event.kind == "controller.partition" && body["topic"] == removal.at.topic &&

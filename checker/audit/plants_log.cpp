@@ -1,5 +1,6 @@
 // Plants violations of the properties of writes and reads.
 #include <map>
+#include <set>
 #include <utility>
 
 #include "checker/audit/plants.h"
@@ -196,9 +197,12 @@ Plants raise_leader_epoch(const Recorded& run) {
 
 Plants skip_sequence(const Recorded& run) {
   std::vector<AuditBatch> sites;
-  for (const Partition& partition : run.index.partitions)
+  for (const Partition& partition : run.index.partitions) {
+    std::set<std::pair<ProducerId, ProducerEpoch>> producers;
     for (const AuditBatch& batch : partition.batches)
-      if (batch.base_sequence > 0) sites.push_back(batch);
+      if (batch.base_sequence >= 0 && !producers.emplace(batch.producer_id, batch.producer_epoch).second)
+        sites.push_back(batch);
+  }
   return at_sites(sites, [](Draft& draft, const AuditBatch& site) {
     draft.edit_batch(site, [](AuditBatch& batch) { batch.base_sequence ^= 1; });
   });

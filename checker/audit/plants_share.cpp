@@ -132,7 +132,7 @@ Plants exceed_limit(const Recorded& run) {
 Plants repeat_count(const Recorded& run) {
   const auto redelivered = deliveries(run, [](const Acquisition& one, const ShareHistory& queue) {
     return confirmed(one) && !one.settles() && &one != &queue.acquisitions.back() &&
-           std::next(&one)->offset == one.offset;
+           std::next(&one)->offset == one.offset && std::next(&one)->session_open;
   });
   return at_sites(redelivered, [](Draft& draft, const Deliveries& site) {
     Record& again = draft.at(std::next(site.first)->acquired);
@@ -140,25 +140,8 @@ Plants repeat_count(const Recorded& run) {
   });
 }
 
-// Under dense faults, lost fetches can explain the absence of almost any record, so only the others are withheld.
 Plants skip_record(const Recorded& run) {
-  const Evidence evidence(run.context);
-  std::vector<Deliveries> fresh;
-  for (std::size_t object = 0; object < run.journal.queues.size(); ++object) {
-    const Partition& partition = run.index.partitions[object];
-    for (const ShareHistory& queue : run.journal.queues[object]) {
-      const std::vector<const Acquisition*> ordered = by_time(queue);
-      const UnseenDeliveries unseen(queue, ordered, evidence, evidence.reigns(partition.name));
-      for (const Acquisition* one : ordered) {
-        const std::uint64_t value = partition.value_at(one->offset);
-        if (one->count != 1 || queue.limit <= 0 || value >= run.index.sends.size()) continue;
-        const Unsettled skipped{
-            .offset = one->offset, .limit = queue.limit, .since_ns = run.index.sends[value].invoke_ns};
-        if (unseen.explain(skipped).cause == Symptom::plain)
-          fresh.push_back({static_cast<std::uint16_t>(object), &queue, one});
-      }
-    }
-  }
+  const auto fresh = deliveries(run, [](const Acquisition& one, const ShareHistory&) { return one.count == 1; });
   return at_sites(fresh, [](Draft& draft, const Deliveries& site) { withhold(draft, site, 0); });
 }
 
@@ -187,13 +170,14 @@ Plants keep_lock(const Recorded& run) {
 
 // The leader passes over the partition in every fetch of a series, and only then delivers the record that was waiting.
 Plants starve_partition(const Recorded& run) {
+  constexpr std::size_t kMaxSites = 100;
   const Evidence evidence(run.context);
   std::vector<Deliveries> sites;
   for (std::size_t number = 0; number < run.journal.queues.size(); ++number) {
     const auto object = static_cast<std::uint16_t>(number);
     for (const ShareHistory& queue : run.journal.queues[object]) {
       const std::vector<const Acquisition*> ordered = by_time(queue);
-      for (const Wait& wait : Starvation(run.index, object, queue, ordered, evidence).opportunities(kMaxPlants)) {
+      for (const Wait& wait : Starvation(run.index, object, queue, ordered, evidence).opportunities(kMaxSites)) {
         const auto next = std::ranges::find_if(
             ordered, [&](const Acquisition* one) { return one->requested_ns >= wait.last.received_ns; });
         ORDEAL_CHECK(next != ordered.end());

@@ -86,6 +86,8 @@ class Evidence {
   const PartitionStory& story(const TopicPartition& partition) const;  // empty without a trace
   bool is_fully_traced(const TopicPartition& partition) const { return !reigns(partition).empty(); }
   std::vector<TopicPartition> partitions_of(const std::string& topic) const;  // those that a trace names
+  // Those of __consumer_offsets that may hold the group.
+  std::vector<TopicPartition> partitions_of_group(const std::string& group, std::int32_t offsets_partitions) const;
   bool are_all_brokers(const std::set<std::int32_t>& nodes) const;
   bool knows_all_faults() const { return !anything_possible_; }
   const std::vector<FaultSpan>& faults() const { return faults_; }

@@ -38,6 +38,12 @@ std::vector<TopicPartition> Evidence::partitions_of(const std::string& topic) co
   return partitions;
 }
 
+std::vector<TopicPartition> Evidence::partitions_of_group(const std::string& group, std::int32_t offsets_partitions) const {
+  std::vector<TopicPartition> partitions = partitions_of(kOffsetsTopic);
+  std::erase_if(partitions, [&](const TopicPartition& name) { return !may_coordinate(name.partition, group, offsets_partitions); });
+  return partitions;
+}
+
 std::vector<Evidence::Span> Evidence::coordinator_doubt(const std::string& group,
                                                         std::int32_t offsets_partitions) const {
   std::vector<Span> spans;

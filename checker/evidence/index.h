@@ -142,6 +142,9 @@ struct Index {
   // The client that sent the value says it sends a batch again under another identity only if a broker refused it as out
   // of order, and no broker refused any of that process. Then a second copy is no doing of the client's.
   bool sent_once(std::uint64_t value) const;
+  const Send* send_of(std::uint64_t value) const {  // null if no client sent it
+    return value < sends.size() && sends[value].state != Sent::never ? &sends[value] : nullptr;
+  }
   std::size_t file_of(const Send& send) const;
   const history::Record& record(const RecordRef& ref) const {
     return history->files[ref.file].blocks[ref.block][ref.index];

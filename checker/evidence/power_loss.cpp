@@ -12,17 +12,6 @@ struct Incomplete {
   bool lost_power = true;  // or only its process was killed, which the controller cannot tell apart
 };
 
-// Only an expansion within one leader epoch proves that the replica has caught up. An election does not.
-std::uint64_t caught_up_ns(const std::vector<IsrState>& states, std::int32_t node, std::uint64_t cut_ns) {
-  for (std::size_t i = 1; i < states.size(); ++i) {
-    const IsrState& before = states[i - 1];
-    const IsrState& after = states[i];
-    const bool expanded = before.epoch == after.epoch && !before.isr.empty() && !before.isr.contains(node);
-    if (before.t_ns > cut_ns && expanded && after.isr.contains(node)) return std::max(before.t_ns, after.t_ns);
-  }
-  return UINT64_MAX;
-}
-
 // The begin of the latest power failure that matters, if the ISR is lost at that time.
 std::optional<std::uint64_t> lost_at(std::uint64_t time_ns, const std::set<std::int32_t>& isr,
                                      const std::vector<Incomplete>& periods, std::size_t min_isr) {
@@ -40,6 +29,16 @@ std::optional<std::uint64_t> lost_at(std::uint64_t time_ns, const std::set<std::
 }
 
 }  // namespace
+
+std::uint64_t caught_up_ns(const std::vector<IsrState>& states, std::int32_t node, std::uint64_t cut_ns) {
+  for (std::size_t i = 1; i < states.size(); ++i) {
+    const IsrState& before = states[i - 1];
+    const IsrState& after = states[i];
+    const bool expanded = before.epoch == after.epoch && !before.isr.empty() && !before.isr.contains(node);
+    if (before.t_ns > cut_ns && expanded && after.isr.contains(node)) return std::max(before.t_ns, after.t_ns);
+  }
+  return UINT64_MAX;
+}
 
 bool is_power_failure(const FaultSpan& fault) {
   return fault.acted() && (fault.kind == "node.power_cut" || fault.kind == "node.crash");

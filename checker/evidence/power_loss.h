@@ -19,4 +19,8 @@ std::vector<std::uint64_t> total_power_losses(const PartitionStory* story, std::
 // Returns when the power came back after one of those losses. It cannot explain the loss of a later write.
 std::uint64_t power_restored_ns(std::uint64_t loss_ns, std::span<const FaultSpan> faults);
 
+// When the replica had caught up after that time; UINT64_MAX if it never did.
+// Only an expansion within one leader epoch proves that the replica has caught up. An election does not.
+std::uint64_t caught_up_ns(const std::vector<IsrState>& states, std::int32_t node, std::uint64_t cut_ns);
+
 }  // namespace ordeal::checker

@@ -25,6 +25,7 @@ struct RecordRef {
 
 struct Gain;
 struct OffsetAnswer;
+struct OffsetCommit;
 
 // What a check saw, where a property can be violated in several ways. checker/allowances decides what follows from it.
 enum class Symptom : std::uint8_t {
@@ -33,6 +34,7 @@ enum class Symptom : std::uint8_t {
   bad_checksum,       // of a batch in the final read
   rejected,           // a batch that the log has was rejected as out of order
   outdated,           // the response contradicts only what a later leader or coordinator may have done
+  unassigned,         // the earlier commit was in a classic generation whose assignment no member had received
   unseen_deliveries,  // the record's deliveries and the lost responses add up to its limit
   lowered_limit,      // the delivery exceeds only a limit that was lowered while the record waited
 };
@@ -52,6 +54,7 @@ struct Finding {
   std::vector<std::uint32_t> txns;       // the transactions that ended wrongly, as indexes into the journal
   const Gain* gain = nullptr;            // the assignment that began at a wrong position
   const OffsetAnswer* answer = nullptr;  // the fetch that returned a wrong offset
+  const OffsetCommit* commit = nullptr;  // the commit that should have been rejected
   const Allowance* allowance = nullptr;  // set by the explainer
 
   // Adds to the proof. Those that are not valid are passed over when it is looked up.

@@ -53,6 +53,14 @@ bool delivered_after_ack(const Ops& ops) {
 }
 
 bool count_regressed(const Ops& ops) {
+  const auto is_release = [](const Operation& op) {
+    return is(op, Function::acknowledge, Type::ok) && op.outcome == "release";
+  };
+  for (const Operation& first : ops)
+    for (const Operation& again : ops)
+      if (&first != &again && is_delivery(first) && is_delivery(again) && of_one(first, again) &&
+          first.node == again.node && first.deliveries == again.deliveries && std::ranges::any_of(ops, is_release))
+        return true;
   return after_confirmed(ops, [&](const Operation& ack, const Operation& again) {
     return ack.outcome == "release" && std::ranges::any_of(ops, [&](const Operation& op) {
              return is_delivery(op) && by_one(op, ack) && of_one(op, ack) && op.time_ns <= ack.time_ns &&

@@ -165,6 +165,18 @@ TEST_CASE("delivery-limit and delivery-count-regression") {
   CHECK(Queue().get(7, 0, 2).elect(2).get(8, 0, 2, 2).of("delivery-count-regression") == Standing::unknown);
 }
 
+TEST_CASE("delivery-count-regression: a fetch during the release receives the record with the same count") {
+  const auto redelivered = [](std::int32_t count, NodeId node) {
+    Queue queue;
+    queue.get(7, 0, 1).recorder().append(history::acknowledgement(queue.now(), Type::invoke, 7, 0, 0, release));
+    queue.get(8, 0, count, node).recorder().append(history::acknowledgement(queue.now(), Type::ok, 7, 0, 0, release));
+    return queue.ack(8, 0, accept).of("delivery-count-regression");
+  };
+  CHECK(redelivered(1, 1) == Standing::violated);
+  CHECK(redelivered(2, 1) == Standing::held);
+  CHECK(redelivered(1, 2) == Standing::held);
+}
+
 TEST_CASE("delivery-limit: one delivery over a limit that was lowered, but no second") {
   std::optional<Queue> queue;
   const auto over = [&](std::int64_t seconds) -> Queue& {

@@ -66,13 +66,8 @@ Story::Story(const StoryTeller& with, const Finding& finding, const Ops& everyth
   }
 }
 
-const Send* Story::send_of(std::uint64_t value) const {
-  return value < with_.index.sends.size() && with_.index.sends[value].state != Sent::never ? &with_.index.sends[value]
-                                                                                           : nullptr;
-}
-
 void Story::send_line(std::uint64_t value) {
-  const Send* send = send_of(value);
+  const Send* send = index().send_of(value);
   if (send == nullptr) return;
   const Operation* invoke = find(everything_, Function::send, Type::invoke, value);
   const std::string who = invoke == nullptr ? "a producer" : invoke->writer;

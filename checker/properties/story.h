@@ -45,7 +45,6 @@ class Story {
   const Evidence& evidence() const { return with_.evidence; }
   const Ops& operations() const { return everything_; }
   const std::vector<LogRecord>& records() const { return out_.records; }  // found at the offsets in question
-  const Send* send_of(std::uint64_t value) const;
   std::string where() const { return name_.to_string(); }
   std::string at(std::uint64_t t_ns) const { return clock_text(t_ns, with_.index.t0_ns); }
   std::string txn_name(std::uint64_t value) const;

@@ -173,7 +173,7 @@ bool shows_wrong_partition(const Ops& ops) {
 void explain_wrong_partition(Story& explanation, const Finding& finding) {
   explanation.title() = fmt::format("value {} appears at {} of {}, but was sent to another partition", finding.value,
                                     offset_text(finding.offset), explanation.where());
-  if (const Send* send = explanation.send_of(finding.value))
+  if (const Send* send = explanation.index().send_of(finding.value))
     explanation.line(
         fmt::format("the value was sent to {}", explanation.index().partitions[send->object].name.to_string()));
   explanation.send_line(finding.value);

@@ -95,14 +95,15 @@ TEST_CASE("transaction version 1: an offset of an aborted transaction may be com
 }
 
 TEST_CASE("a commit that was retried while a fault held requests may take effect again after newer ones") {
-  const auto ends_at_the_older = [](const char* kind, std::int64_t seconds_taken) {
+  const auto ends_at_the_older = [](const char* kind, std::int64_t seconds_taken, Offset last = 2) {
     TxnScript s;
-    s.send(0, 0).later(1).commit(2, no_member(), 3, -1, Type::invoke).later(seconds_taken);
+    s.send(0, 0).commit(1, no_member(), 3).later(1).commit(2, no_member(), 3, -1, Type::invoke).later(seconds_taken);
     s.recorder().offset_commit_done(s.now(), 3, 0, 2, Type::ok);
-    s.commit(4, no_member(), 3).later(60).audit({{0, 0}}, 1).committed_in_the_end(2);
+    s.commit(4, no_member(), 3).later(60).audit({{0, 0}}, 1).committed_in_the_end(last);
     return status(s.judge(with_fault(eos(), kind, 5)), "committed-offset-regression");
   };
   CHECK(ends_at_the_older("net.message", 1) == Standing::allowed);
   CHECK(ends_at_the_older("net.message", 0) == Standing::violated);
+  CHECK(ends_at_the_older("net.message", 1, 1) == Standing::violated);
   CHECK(ends_at_the_older("proc.kill", 1) == Standing::violated);
 }

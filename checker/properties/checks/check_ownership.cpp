@@ -3,7 +3,7 @@
 // double-ownership: commits for one partition, of one generation, accepted from two members. A static member keeps its
 // name when it comes back with another member id.
 // fenced-commit: a commit of a generation accepted although one of a later generation had been acknowledged before it
-// was asked for. Generations only rise (but see may_have_rolled_back). Or accepted from a static member
+// was asked for. Generations only rise. Or accepted from a static member
 // that another one with its name had replaced: ids are never given twice, so whoever was served before its successor
 // and again after it was the one that is gone.
 // In a consumer group (KIP-848) each member has its own epoch, and some are behind. But a partition changes hands only into a
@@ -23,28 +23,23 @@ namespace {
 
 const std::string& name_of(const history::Membership& who) { return who.instance.empty() ? who.member : who.instance; }
 
-void add(Scope& scope, Prop prop, const OffsetCommit& first, const OffsetCommit& second,
+bool precedes_assignment(const Journal& journal, const OffsetCommit& commit) {
+  const auto assigned = journal.first_assigned_ns.find({commit.group, commit.who->generation});
+  return !journal.consumer_groups.contains(commit.group) &&
+         (assigned == journal.first_assigned_ns.end() || assigned->second > commit.end_ns);
+}
+
+// Returns whether an allowance matched. Later commits are then compared with the second one.
+bool add(Scope& scope, Prop prop, const OffsetCommit& first, const OffsetCommit& second,
          const OffsetCommit* before = nullptr) {
   Finding finding{prop, Symptom::plain, second.object, second.offset, first.offset};
   finding.proof = {first.invoke, first.done, second.invoke, second.done};
   if (before != nullptr) finding.cite({before->invoke, before->done});
   finding.from_ns = std::min(first.invoke_ns, second.invoke_ns);
   finding.to_ns = std::max(first.end_ns, second.end_ns);
-  scope.findings.add(finding);
-}
-
-// A classic generation is replicated when its assignment is, but a coordinator accepts commits in it as soon as
-// JoinGroup has returned it. The next coordinator then resumes from the generation before, and issues this one again.
-bool may_have_rolled_back(const Scope& scope, const OffsetCommit& first, const OffsetCommit& second) {
-  if (scope.journal.consumer_groups.contains(first.group)) return false;
-  const auto assigned = scope.journal.first_assigned_ns.find({first.group, first.who->generation});
-  if (assigned != scope.journal.first_assigned_ns.end() && assigned->second <= first.end_ns) return false;
-  const auto in_between = [&](const Evidence::Span& span) {
-    return span.from_ns <= second.end_ns && span.to_ns >= first.invoke_ns;
-  };
-  const std::string& group = scope.journal.groups[first.group];
-  return scope.evidence.troubled_between(first.invoke_ns, second.end_ns) ||
-         std::ranges::any_of(scope.evidence.coordinator_doubt(group, scope.settings.offsets_partitions), in_between);
+  finding.commit = &second;
+  if (precedes_assignment(scope.journal, first)) finding.symptom = Symptom::unassigned;
+  return scope.findings.add(finding) != nullptr;
 }
 
 void owners(Scope& scope, const std::vector<const OffsetCommit*>& accepted) {
@@ -58,12 +53,8 @@ void owners(Scope& scope, const std::vector<const OffsetCommit*>& accepted) {
     Owner& owner = owners[{commit->group, commit->object, commit->who->generation}];
     if (owner.commit == nullptr) owner.commit = commit;
     if (owner.told || name_of(*owner.commit->who) == name_of(*commit->who)) continue;
-    if (may_have_rolled_back(scope, *owner.commit, *commit)) {
-      owner.commit = commit;
-      continue;
-    }
-    owner.told = true;
-    add(scope, &kDoubleOwnership, *owner.commit, *commit);
+    owner.told = !add(scope, &kDoubleOwnership, *owner.commit, *commit);
+    owner.commit = commit;
   }
 }
 
@@ -87,10 +78,7 @@ void fenced(Scope& scope, const std::vector<const OffsetCommit*>& accepted) {
       scope.findings.looked(&kFencedCommit);
       if (newest == nullptr || (of.second != kAllPartitions && newest->who->member == commit->who->member)) continue;
       if (commit->who->generation >= newest->who->generation) continue;
-      if (may_have_rolled_back(scope, *newest, *commit))
-        newest = nullptr;
-      else
-        add(scope, &kFencedCommit, *newest, *commit);
+      if (add(scope, &kFencedCommit, *newest, *commit)) newest = nullptr;
     }
   }
 }
@@ -122,9 +110,7 @@ void replaced(Scope& scope, const std::vector<const OffsetCommit*>& accepted) {
       const auto successor = std::ranges::find_if(lives, [&](const auto& other) {
         return other.first != own->first && other.second.last->invoke_ns > own->second.first->end_ns;
       });
-      if (successor == lives.end() || may_have_rolled_back(scope, *successor->second.last, *commit)) continue;
-      add(scope, &kFencedCommit, *successor->second.last, *commit, own->second.first);
-      break;
+      if (successor != lives.end() && !add(scope, &kFencedCommit, *successor->second.last, *commit, own->second.first)) break;
     }
   }
 }

@@ -175,12 +175,16 @@ class Pipeline {
   void partition(std::uint16_t object) {
     const Partition& partition = index().partitions[object];
     for (std::size_t at = 0; at < partition.slot.size(); ++at) {
+      const std::int64_t offset = partition.map.offset_at(at);
+      if (partition.removed(offset)) {  // its batch may still be there
+        if (partition.ack[at] != kEmptySlot && done_[object][at].first == kNone && !done_[object][at].undecided)
+          scope_.findings.add(about(&kInputSkipped, Symptom::unproven, {object, offset}, history::kNoValue));
+        continue;
+      }
       if ((partition.seen[at] & kSlotAudited) == 0) continue;
       if ((partition.slot[at] & history::kNoValue) >= history::kForeignValue) continue;  // phantom-value has it
       const Fate fate = journal_.fate[object].empty() ? Fate::plain : journal_.fate[object][at];
       if (fate == Fate::aborted || fate == Fate::open) continue;
-      const std::int64_t offset = partition.map.offset_at(at);
-      if (partition.removed(offset)) continue;  // deleted, although its batch is still there
       ++scope_.index.counts.inputs;
       for (const Prop prop : {&kInputSkipped, &kCommitWithoutOutput, &kOutputWithoutCommit})
         scope_.findings.looked(prop);

@@ -2,7 +2,7 @@
 //
 // It was served the later offset, so everything below was committed and readable then: no timing is needed. What
 // counts as standing between is what the auditor or another consumer found; gaps that nobody filled are control
-// batches or aborted records. Offsets below the audited log start may have been removed meanwhile and prove nothing. To
+// batches or aborted records. Offsets below the audited log start may have been removed meanwhile, so such a skip is unproven. To
 // a reader with read_committed what a marker aborted, or no marker ended, is not there.
 //
 // Or it read on behind a cut: what it had read last is another record now, and what it read next stands there in the very
@@ -66,8 +66,8 @@ bool between(const Index& index, const Partition& partition, std::size_t at, con
 void check_polls(const Index& index, const Journal& journal, Findings& findings) {
   for (const Jump& jump : index.jumps) {
     const Partition& partition = index.partitions[jump.object];
-    const auto passed_over = [&](Prop prop, std::int64_t offset) {
-      Finding finding{prop, Symptom::plain, jump.object, offset, jump.to, partition.value_at(offset), history::kNoValue};
+    const auto passed_over = [&](Prop prop, std::int64_t offset, Symptom symptom = Symptom::plain) {
+      Finding finding{prop, symptom, jump.object, offset, jump.to, partition.value_at(offset), history::kNoValue};
       finding.refs = {jump.before, jump.after, {}};
       finding.to_ns = jump.time_ns;
       findings.add(finding);
@@ -77,16 +77,16 @@ void check_polls(const Index& index, const Journal& journal, Findings& findings)
       continue;
     }
     if (!same_log(index, partition, jump)) continue;
-    const std::int64_t from = std::max(jump.from + 1, partition.log_start);
-    for (std::size_t at = partition.map.lower_bound(from); at < partition.slot.size(); ++at) {
+    for (std::size_t at = partition.map.lower_bound(jump.from + 1); at < partition.slot.size(); ++at) {
       const std::int64_t offset = partition.map.offset_at(at);
       if (offset >= jump.to) break;
       if (partition.slot[at] == kEmptySlot || !journal.shown_to(jump.after.file, jump.object, at)) continue;
       if (!between(index, partition, at, jump)) continue;
       // What the audit does not find there any more was lost meanwhile: vanished-read judges that.
       if (partition.decides(offset) && (partition.seen[at] & kSlotAudited) == 0) continue;
-      passed_over(jump.same_poll ? &kIntPollSkip : &kPollSkip, offset);
-      break;
+      passed_over(jump.same_poll ? &kIntPollSkip : &kPollSkip, offset, partition.removed(offset) ? Symptom::unproven : Symptom::plain);
+      if (!partition.removed(offset)) break;
+      at = partition.map.lower_bound(partition.log_start) - 1;
     }
   }
 }

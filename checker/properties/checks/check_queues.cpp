@@ -56,9 +56,15 @@ class ShareGroupCheck {
     for (std::size_t at = 0; at < partition.slot.size(); ++at) {
       const std::int64_t offset = partition.map.offset_at(at);
       const Fate outcome = scope_->journal.fate_at(scope_->index, object_, offset);
-      if ((partition.seen[at] & kSlotAudited) == 0 || outcome == Fate::aborted || outcome == Fate::open) continue;
-      ending(offset, partition.slot[at] & history::kNoValue,
-             std::ranges::equal_range(all, offset, {}, &Acquisition::offset));
+      const std::uint64_t value =
+          (partition.slot[at] == kEmptySlot ? partition.ack[at] : partition.slot[at]) & history::kNoValue;
+      if (value == history::kNoValue || outcome == Fate::aborted || outcome == Fate::open) continue;
+      const auto own = std::ranges::equal_range(all, offset, {}, &Acquisition::offset);
+      if (!may_be_deleted(partition, value, offset)) {
+        if ((partition.seen[at] & kSlotAudited) != 0) ending(offset, value, own);
+      } else if (std::ranges::none_of(own, [this](const Acquisition& one) { return one.settles() && !refused(one); })) {
+        scope_->findings.add({&kForgottenRecord, Symptom::unproven, object_, offset, -1, value});
+      }
     }
   }
 
@@ -207,6 +213,11 @@ class ShareGroupCheck {
   [[nodiscard]] bool follows(const Lock& lock, const Acquisition& later) const {
     const Acquisition& acked = *lock.of;
     if (later.requested_ns > acked.ack_done_ns) return true;
+    // The fetch that carries a release, or one that is already waiting, usually receives the record again.
+    if (!acked.settles() && later.count == acked.count && later.session_open &&
+        later.received_ns >= acked.ack_sent_ns &&
+        one_leader(acked, later, std::max(acked.ack_done_ns, later.received_ns)))
+      return true;
     if (later.polled_ns <= acked.ack_done_ns || later.count < acked.count) return false;
     if (later.count == acked.count) return one_leader(acked, later, acked.ack_done_ns);
     return lock.confirmed_in_time() && undisturbed(acked, later, acked.ack_done_ns);
@@ -364,8 +375,6 @@ class ShareGroupCheck {
 
   // Determines the outcome of a record that is in the log.
   void ending(std::int64_t offset, std::uint64_t value, std::span<const Acquisition> all) {
-    const Partition& partition = scope_->index.partitions[object_];
-    if (offset < partition.log_start || partition.superseded(value, offset)) return;
     const std::uint64_t sent_ns = value < scope_->index.sends.size() ? scope_->index.sends[value].invoke_ns : 0;
     Unsettled record{.offset = offset, .limit = lowest_limit(), .since_ns = sent_ns};
     const Unsettled if_skipped = record;
