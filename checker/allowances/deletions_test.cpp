@@ -68,6 +68,20 @@ TEST_CASE("a deletion explains a skip only below the log start offset") {
   CHECK(skipped(2) == "violated");
 }
 
+TEST_CASE("a deletion does not hide a dirty read") {
+  const auto read = [](bool committed, bool early) {
+    TxnScript script(1);
+    script.init(1).begin(0).put(0, 0, 0, 0);
+    early ? script.poll({{0, 0}}).finish(0, committed) : script.finish(0, committed).poll({{0, 0}});
+    Context context = eos();
+    context.settings.retention_ms = context.settings.retention_bytes = 0;
+    return ruling(script.later(10).Script::audit({}, 2, true, 0, 2).judge(context), "intermediate-read");
+  };
+  CHECK(read(true, false) == "none");
+  CHECK(read(true, true) == "violated");
+  CHECK(read(false, false) == "violated");
+}
+
 TEST_CASE("compaction needs a later record with the same key") {
   const auto compacted = [](Keys keys, std::uint64_t later) {
     const Context context{.settings = {.compaction = true, .keys = keys}};

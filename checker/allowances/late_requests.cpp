@@ -109,8 +109,8 @@ class LateRequests final : public Causes {
   [[nodiscard]] bool precedes_marker(const Finding& read) const {
     const Partition& partition = partition_of(read);
     const history::AuditBatch* batch = batch_at(partition, read.offset);
-    const history::AuditBatch* marker =
-        batch == nullptr ? nullptr : marker_behind(partition, batch->producer_id, read.offset);
+    if (batch == nullptr || journal.audited_at[read.value] < 0) return false;
+    const history::AuditBatch* marker = marker_behind(partition, batch->producer_id, read.offset);
     if (marker == nullptr) return true;
     for (std::size_t at = partition.map.lower_bound(marker->base_offset); at-- > 0;)
       if (const Send* send = index.send_of(partition.slot[at] & history::kNoValue)) return send->invoke_ns > read.to_ns;

@@ -8,11 +8,14 @@
 namespace ordeal::checker::audit {
 namespace {
 
-std::uint64_t explained(const Verdict& verdict) {
-  std::uint64_t total = 0;
-  for (const Allowance& allowance : verdict.allowances)
-    for (const auto& [property, count] : allowance.anomalies) total += count;
-  return total;
+// A plant can also remove anomalies, so each property is compared by itself.
+bool allows_more(const Verdict& verdict, const Verdict& before) {
+  std::map<std::string, std::int64_t> added;
+  for (const auto& [of, sign] : {std::pair(&verdict, 1), std::pair(&before, -1)})
+    for (const Allowance& allowance : of->allowances)
+      for (const auto& [property, count] : allowance.anomalies)
+        added[property] += sign * static_cast<std::int64_t>(count);
+  return std::ranges::any_of(added, [](const auto& property) { return property.second > 0; });
 }
 
 Status try_plant(Draft draft, const Plant& plant, std::size_t site, const Verdict& before, Row& row) {
@@ -30,7 +33,7 @@ Status try_plant(Draft draft, const Plant& plant, std::size_t site, const Verdic
     ++row.misnamed;
   else if (verdict->outcome != Outcome::pass)
     ++row.unknown;
-  else if (explained(*verdict) > explained(before))
+  else if (allows_more(*verdict, before))
     ++row.allowed;
   return {};
 }

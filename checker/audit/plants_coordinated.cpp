@@ -263,7 +263,11 @@ std::vector<Made> visible_outputs(const Recorded& run) {
 
 // No worker receives the input, so none of its outputs is ever sent.
 Plants withhold_input(const Recorded& run) {
-  return at_sites(visible_outputs(run), [&journal = run.journal](Draft& draft, const Made& site) {
+  std::vector<Made> sites = visible_outputs(run);
+  std::erase_if(sites, [&](const Made& made) {  // a lost input needs no output
+    return made.from.offset >= run.index.partitions[made.from.object].position;
+  });
+  return at_sites(sites, [&journal = run.journal](Draft& draft, const Made& site) {
     std::set<std::uint64_t> outputs;
     for (const Made& made : journal.made)
       if (made.from == site.from) outputs.insert(made.output);

@@ -25,15 +25,14 @@ void explain_aborted_transaction_read(Story& explanation, const Finding& finding
 }
 
 bool intermediate_read(const Ops& ops) {
-  return any_pair(ops, [&](const Operation& read, const Operation& there) {
-    if (read.function != Function::read || !found(there) || read.where != there.where || read.value != there.value)
-      return false;
-    if (txn_outcome(ops, there).empty() && end_verified(ops, there)) return true;
+  return any_pair(ops, [&](const Operation& read, const Operation& op) {
+    if (read.function != Function::read) return false;
+    if (found(op))
+      return read.where == op.where && read.value == op.value && txn_outcome(ops, op).empty() && end_verified(ops, op);
     const Operation* send = send_of(ops, read.value);
-    return send != nullptr && any(ops, [&](const Operation& op) {
-             return is(op, Function::txn_commit, Type::invoke) && same_client(op, *send) && op.txn == send->txn &&
-                    read.time_ns < op.time_ns;
-           });
+    return send != nullptr && same_client(op, *send) && op.txn == send->txn &&
+           (is(op, Function::txn_abort, Type::ok) ||
+            (is(op, Function::txn_commit, Type::invoke) && read.time_ns < op.time_ns));
   });
 }
 

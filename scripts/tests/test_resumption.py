@@ -55,3 +55,9 @@ def test_the_fingerprint_covers_programs_and_named_files(tmp_path, monkeypatch):
 def test_an_option_without_effect_is_rejected(options, tmp_path):
     done = ordeal("soak", *options.split(), runs=tmp_path)
     assert done.returncode == 64 and options.split()[0] in done.stderr
+
+
+@pytest.mark.parametrize("options", ["--cap 5s", "--time 5s", "--cap 5s --kafka", "--group A --group B"])
+def test_corpus_rejects_an_option_without_effect(options, tmp_path):
+    done = ordeal("corpus", *options.split(), runs=tmp_path)
+    assert done.returncode == 64 and options.split()[0] in done.stderr

@@ -126,14 +126,17 @@ def test_every_configuration_is_a_trial(config):
 
 @pytest.mark.long
 def test_a_campaign_goes_on_where_it_stopped(tmp_path):
-    done = ordeal(*WORDS, "--json", runs=tmp_path)
+    def reused(*options):
+        done = ordeal(*WORDS, "--only", "acks1", *options, runs=tmp_path)
+        assert " of 2 as expected" in done.stdout, done.stdout + done.stderr
+        return done.stdout.count("from the ledger")
+
+    assert reused() == 0 and reused() == 0
     ledger = tmp_path / "truth" / "ledger.jsonl"
-    assert json.loads(done.stdout)["code"] in (truth.AGREES, truth.DIFFERS), done.stdout + done.stderr
-    done = ordeal(*WORDS, runs=tmp_path)
-    assert done.stdout.count("from the ledger") == 1 and len(ledger.read_text().splitlines()) == 1
-    ordeal(*WORDS, "--seed", "2", runs=tmp_path)
-    ordeal(*WORDS, "--afresh", runs=tmp_path)
-    assert len(ledger.read_text().splitlines()) == 3
+    interrupted = ledger.read_text().splitlines(keepends=True)[0]
+    for options, expected in (((), 1), (("--seed", "2"), 0), (("--afresh",), 0)):
+        ledger.write_text(interrupted)
+        assert reused(*options) == expected
 
 
 def test_a_violation_is_an_exit_code_and_shows_its_folder(tmp_path):

@@ -24,7 +24,7 @@ MATRIX = [(workload, client) for workload in CHECKED for client in CLIENTS if (w
 
 
 def detected_in(run: Path, *options: str) -> set[str]:
-    """Asserts that each guarantee that the run reports as upheld fails with a planted violation, and returns their names."""
+    """Asserts that no planted violation passes without an allowance, and returns the properties that failed with one."""
     done = subprocess.run([paths.binary("ordeal-check-audit"), "--json", *options, run], capture_output=True, text=True, check=False)
     assert done.returncode == 0, told(done)
     return {name for name, row in json.loads(done.stdout).items() if row["result"] == "detected"}

@@ -3,6 +3,7 @@
 // lost it.
 #pragma once
 
+#include <atomic>
 #include <algorithm>
 #include <deque>
 #include <map>
@@ -28,8 +29,7 @@ struct Cluster {
   std::map<TopicPartition, Offset> committed;
   std::map<TopicPartition, Offset> starts;  // where a log begins that has lost records to retention
   std::int32_t generation = 0;
-  int members = 0;
-  int producers = 0;
+  std::atomic<int> producers = 0;
   // What comes next of each kind of call, first come first served; empty: success.
   std::deque<TxnResult> commits;
   std::deque<client::CallResult> group_commits;
@@ -271,7 +271,6 @@ class Family final : public client::ClientFamily {
   }
   Result<std::unique_ptr<client::GroupClient>> member(const client::GroupSettings&, std::vector<TopicPartition> table,
                                                       client::OnRebalance on_rebalance) override {
-    ++cluster_.members;
     return std::make_unique<Member>(cluster_, std::move(table), std::move(on_rebalance));
   }
   Result<std::unique_ptr<client::TransactionalClient>> transactional(const client::TxnSettings&,

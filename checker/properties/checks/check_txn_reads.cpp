@@ -32,10 +32,11 @@ class Reads {
  private:
   void read(const Record& r, std::uint16_t object, RecordRef ref) {
     const Partition& partition = scope_.index.partitions[object];
-    if (scope_.journal.fate[object].empty() || r.offset < 0) return;
+    if (r.offset < 0) return;
     const std::size_t at = partition.map.find(r.offset);
-    if (at == partition.map.size() || (partition.seen[at] & kSlotAudited) == 0) return;
-    if ((partition.slot[at] & history::kNoValue) != r.value()) return;  // inconsistent-offsets has it
+    if (at == partition.map.size() || (partition.seen[at] & kSlotAudited) == 0 || (partition.slot[at] & history::kNoValue) != r.value())
+      return read_of_missing(r, object, ref);
+    if (scope_.journal.fate[object].empty()) return;
     const Fate fate = scope_.journal.fate[object][at];
     if (fate == Fate::plain) return;
     scope_.findings.looked(&kAbortedTransactionRead);
@@ -49,12 +50,21 @@ class Reads {
       tell(&kIntermediateRead, r, object, ref, &txn);
   }
 
+  // The record was deleted or lost since, so only its producer's history shows whether it was committed.
+  void read_of_missing(const Record& r, std::uint16_t object, RecordRef ref) {
+    const std::uint32_t number = scope_.journal.txn_of_value(r.value());
+    if (number == kNone) return;
+    const Txn& txn = scope_.journal.txns[number];
+    const bool aborted = txn.commit_ns == 0 && txn.ended == Ended::aborted && scope_.index.sends[r.value()].state == Sent::ok;
+    if (aborted || r.time_ns < txn.commit_ns) tell(&kIntermediateRead, r, object, ref, &txn);
+  }
+
   void tell(Prop prop, const Record& r, std::uint16_t object, RecordRef ref, const Txn* txn) {
     if (!told_.emplace(prop, object, r.offset).second) return;
     Finding finding{prop, Symptom::plain, object, r.offset, -1, r.value(), history::kNoValue};
     finding.proof = {ref};
     finding.to_ns = r.time_ns;
-    if (txn != nullptr && txn->commit.valid()) finding.proof.push_back(txn->commit);
+    if (txn != nullptr) finding.cite({txn->commit.valid() ? txn->commit : txn->end});
     if (txn != nullptr) finding.txns = {scope_.journal.number_of(*txn)};
     scope_.findings.add(finding);
   }

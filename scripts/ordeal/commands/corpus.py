@@ -26,12 +26,12 @@ def parser() -> Parser:
                         "report the expected property.",
                "  ./ordeal corpus\n  ./ordeal corpus --bug A1\n  ./ordeal corpus --group F --search --cap 60s\n  ./ordeal corpus --real --bug B1\n"
                "  ./ordeal corpus --kafka --bug KAFKA-7164")
-    p.add_argument("--group", metavar="LETTER", help="run only the bugs of this group: A (replication), B (idempotence), C (transactions), D (groups), E (disk), F "
+    p.add_argument("--group", metavar="LETTER", action=Once, help="run only the bugs of this group: A (replication), B (idempotence), C (transactions), D (groups), E (disk), F "
                         "(metadata), G (clients), H (consumer groups), I (share groups)")
     p.add_argument("--bug", metavar="NAME", action=Once, help="run only this bug, given by id (A1, or KAFKA-7164 with --kafka) or name (repl.truncate_to_hw)")
     p.add_argument("--search", action="store_true", help=f"also search for each bug with random seeds instead of its scenario, {corpus.SEARCHES} times; an interrupted "
                         "search resumes where it stopped")
-    p.add_argument("--cap", "--cpu-time", default="120s", metavar="T", help="the CPU time limit of each search (default 120s)")
+    p.add_argument("--cap", "--cpu-time", metavar="T", help="the CPU time limit of each search (default 120s)")
     p.add_argument("--budget", metavar="T", help="the wall-clock limit for all searches; the next invocation runs the remaining ones (default: no limit)")
     p.add_argument("--time", metavar="T", help="the simulated duration of each run in a search (default: chosen by the simulator)")
     p.add_argument("--real", action="store_true", help="also run trials on real processes, for the bugs that real faults can trigger")
@@ -49,9 +49,10 @@ def main(arguments, terminal) -> int:
         return published(arguments, terminal)
     if arguments.trials is not None:
         raise usage("--trials needs --kafka")
-    cap_s, budget_s = seconds_of(arguments.cap, "--cap"), seconds_of(arguments.budget, "--budget") if arguments.budget else None
-    if arguments.budget and not arguments.search:
-        raise usage("--budget needs --search")
+    cap_s, budget_s = seconds_of("120s" if arguments.cap is None else arguments.cap, "--cap"), seconds_of(arguments.budget, "--budget") if arguments.budget else None
+    for option in ("budget", "cap", "time"):
+        if getattr(arguments, option) and not arguments.search:
+            raise usage(f"--{option} needs --search")
     if cap_s <= 0 or budget_s == 0 or (arguments.jobs is not None and arguments.jobs < 1):
         raise usage("--cap and --budget must be positive, and --jobs must be at least 1")
     build.ensure(terminal, ("ordeal-sim",))
@@ -78,7 +79,7 @@ def main(arguments, terminal) -> int:
 
 
 def published(arguments, terminal) -> int:
-    for option in ("group", "search", "budget", "time", "real", "jobs"):
+    for option in ("group", "search", "budget", "cap", "time", "real", "jobs"):
         if getattr(arguments, option) not in (None, False):
             raise usage(f"--{option} cannot be combined with --kafka")
     trials = KAFKA_TRIALS if arguments.trials is None else arguments.trials

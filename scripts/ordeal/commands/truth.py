@@ -7,6 +7,8 @@ from pathlib import Path
 from ordeal import paths, runs
 from ordeal.cli import Parser
 from ordeal.errors import usage
+from ordeal.simulation import resumption
+from ordeal.tail import append
 from ordeal.terminal import seconds
 from ordeal.toolchain import build
 from ordeal.trial import options
@@ -27,7 +29,7 @@ def parser() -> Parser:
     p.add_argument("--only", action="append", default=[], metavar="NAME", help=f"run only this configuration; can be repeated: {', '.join(c.name for c in truth.CONFIGS)}")
     p.add_argument("--time", default="90s", metavar="T", help="the duration of each trial (default 90s; below 70s there is no time for the random faults)")
     p.add_argument("--seed", type=int, default=1, metavar="N", help="the seed of the random faults that follow the scripted ones (default 1)")
-    p.add_argument("--afresh", "--rerun", action="store_true", help="also rerun the configurations that are already in the ledger")
+    p.add_argument("--afresh", "--rerun", action="store_true", help="start again instead of resuming an interrupted run")
     p.add_argument("--keep", action="store_true", help="keep the run directory of a trial that had the expected outcome")
     p.add_argument("--record", action="store_true", help="record the results in docs/truth.json and in the table of docs/evidence/ground-truth.md")
     p.add_argument("--json", action="store_true", help="print one JSON object per configuration")
@@ -39,20 +41,23 @@ def main(arguments, terminal) -> int:
     chosen = wanted(arguments.only)
     build.ensure(terminal)
     base = paths.runs_dir() / "truth"
-    ledger, rows = truth.Ledger(base / "ledger.jsonl"), []
-    for target in [arguments.target] if arguments.target else truth.TARGETS:
-        for config in chosen:
-            row = truth.new_row(config, target, arguments.seed, time_s)
-            known = None if arguments.afresh else ledger.find(row)
-            if known is None:
-                row = held(config, row, base / f"{target}-{config.name}", arguments.keep, terminal)
-                ledger.add(row)
-            rows.append(known or row)
-            terminal.line(line_of(rows[-1], terminal) + (" (from the ledger)" if known else ""))
-            if rows[-1]["code"] != truth.AGREES:
-                terminal.line(f"    {rows[-1]['why_not']}: {paths.shown(Path(rows[-1].get('folder', base)))}")
-            if arguments.json:
-                print(json.dumps(rows[-1]), flush=True)
+    base.mkdir(parents=True, exist_ok=True)
+    ledger, rows = base / "ledger.jsonl", []
+    jobs = [(config, target, arguments.seed, time_s) for target in ([arguments.target] if arguments.target else truth.TARGETS) for config in chosen]
+    planned = {row["again"]: [row[key] for key in ("programs", "config", "expected")] for row in (truth.new_row(*job) for job in jobs)}
+    campaign, earlier = resumption.resume(ledger, resumption.fingerprint(planned, ()), () if arguments.afresh else planned, "again")
+    done = {row["again"]: row for row in earlier if row["code"] != truth.OPEN}
+    for job in jobs:
+        row = truth.new_row(*job)
+        if not (known := done.get(row["again"])):
+            row = held(job[0], row, base / f"{row['target']}-{row['name']}", arguments.keep, terminal)
+            append(ledger, row | {"campaign": campaign})
+        rows.append(known or row)
+        terminal.line(line_of(rows[-1], terminal) + (" (from the ledger)" if known else ""))
+        if rows[-1]["code"] != truth.AGREES:
+            terminal.line(f"    {rows[-1]['why_not']}: {paths.shown(Path(rows[-1].get('folder', base)))}")
+        if arguments.json:
+            print(json.dumps(rows[-1]), flush=True)
     if arguments.record:
         from ordeal.reports import truth as pages
 

@@ -1,4 +1,4 @@
-"""Decides which rows of a soak test's ledger can be reused."""
+"""Decides which rows of a campaign's ledger can be reused."""
 
 import hashlib
 import json
@@ -25,12 +25,12 @@ def fingerprint(options: object, programs: Iterable[str]) -> str:
     return digest.hexdigest()[:16]
 
 
-def resume(ledger: Path, fingerprint: str, seeds: Iterable[int]) -> tuple[str, list[Row]]:
-    """Returns the id of the campaign, and its earlier rows. Only the ledger's last campaign continues, if it lacks a seed."""
+def resume(ledger: Path, fingerprint: str, jobs: Iterable[object], key: str = "seed") -> tuple[str, list[Row]]:
+    """Returns the id of the campaign, and its earlier rows. Only the ledger's last campaign continues, if it lacks a job."""
     rows = Tail(ledger).read()
     latest = str(rows[-1].get("campaign")) if rows else ""
     own = [row for row in rows if row.get("campaign") == latest and row["exit"] != HARNESS]
-    if latest.startswith(fingerprint) and set(seeds) - {row["seed"] for row in own if row.get("origin", "seed") == "seed"}:
+    if latest.startswith(fingerprint) and set(jobs) - {row[key] for row in own if row.get("origin", "seed") == "seed"}:
         return latest, own
     return f"{fingerprint}-{len(rows)}", []
 

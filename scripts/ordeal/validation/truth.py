@@ -17,7 +17,6 @@ from typing import NamedTuple
 
 from ordeal import facts, paths
 from ordeal.errors import HARNESS, OUTCOME_WORDS, PASS, UNKNOWN, VERDICT_CODES, VIOLATION, worst
-from ordeal.tail import Tail, append
 from ordeal.trial import verdict
 
 NONE, FOUND, MAY = "none", "found", "may"
@@ -202,29 +201,6 @@ def faults(folder: Path) -> dict[str, int]:
     events = map(json.loads, (folder / "faults.jsonl").read_text().splitlines())
     kinds = Counter(e["kind"] for e in events if e.get("event") == "fault.begin" and e.get("verified") and e.get("kind"))
     return dict(sorted(kinds.items()))
-
-
-class Ledger:
-    """Finished rows, a line each: an interrupted campaign goes on behind the last one. Undecided rows are held again.
-
-    What was measured stays; whether it is what had to come is asked anew, of the configuration as it stands now.
-    """
-
-    def __init__(self, path: Path):
-        self.path = path
-
-    def find(self, row: dict) -> dict | None:
-        same = ("name", "target", "programs", "config")
-        rows = [r for r in Tail(self.path).read() if r["code"] != OPEN and all(r.get(k) == row[k] for k in same)]
-        if not rows:
-            return None
-        found = rows[-1] | {k: row[k] for k in ("name", "plan", "settings", "expected", "why", "strict", "asks")}
-        found["code"], found["why_not"] = _compared(found)
-        return found
-
-    def add(self, row: dict) -> None:
-        self.path.parent.mkdir(parents=True, exist_ok=True)
-        append(self.path, row)
 
 
 def outcome(rows: list[dict]) -> int:
