@@ -101,7 +101,7 @@ Plants lock_twice(const Recorded& run) {
   });
   const auto waits = [&](const Acquisition& first, const Acquisition& other) {
     return other.process != first.process && other.polled_ns < first.ack_sent_ns &&
-           other.received_ns > first.received_ns && calm(other);
+           first.received_ns + 1 < first.ack_sent_ns && other.received_ns > first.received_ns && calm(other);
   };
   return at_sites(paired(held, waits), [&run](Draft& draft, const Deliveries& site) {
     deliver_again(run, draft, site);

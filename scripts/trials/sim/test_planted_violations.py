@@ -34,4 +34,4 @@ def test_planted_violations_fail_a_simulated_run(tmp_path, options, expected):
     done = ordeal(tmp_path, "sim", *options, "--keep", "--out", str(tmp_path / "kept"))
     assert done.returncode == 0, told(done)
     [history] = (tmp_path / "kept").glob("*/history")
-    assert expected <= planted.detected_in(history.parent, "--plants", "1")
+    assert expected <= planted.detected_in(history.parent)
