@@ -16,7 +16,7 @@ if(NOT ORDEAL_SANITIZE)  # a sanitizer's reports need line tables
 endif()
 
 # Regular expressions for paths without `.cpp`. The first list that matches decides.
-set(ORDEAL_SOURCES_none ".*_test" ".*/main" "broker/real/(certificates|key_store|real_crypto)"
+set(ORDEAL_SOURCES_none ".*_test" ".*/main" "broker/real/(certificates|(java_)?key_store|real_crypto)"
   "broker/wire/(consumer_protocol|messages_(admin|groups|security|shares|transactions))"
   "checker/evidence/(harness_events|power_loss|removals|run_folder|settings)")
 set(ORDEAL_SOURCES_full
@@ -38,6 +38,7 @@ set(ORDEAL_SOURCES_light
   "broker/server/(connection|dispatch|fetch_session|policy|producer_turns|server|handlers/(fetch|produce))"
   "checker/allowances/(deletions|explainer|late_requests|lost_logs|producer_restarts)"
   "checker/(evidence|live|properties/checks)/.*"
+  "checker/properties/witness"
   "checker/verdict/(aggregates|availability|check|generate|judge)"
   "faults/real/links/(frame|impairer|link_engine)"
   "simulator/faults/fault_stage"

@@ -15,7 +15,8 @@ constexpr AllowanceKind kRetention{
     "Records that are old enough, or have enough bytes after them"};
 constexpr AllowanceKind kDeleteRecords{
     "delete-records", Effect::deletion, "Missing or skipped records below the log start offset",
-    "A `records.delete` fault", "Records sent before it ended; only its partition, if a response confirmed it"};
+    "A `records.delete` fault",
+    "Records sent before it ended, and polls after it began; only its partition, if a response confirmed it"};
 constexpr AllowanceKind kCompaction{
     "compaction", Effect::deletion, "Missing or skipped records",
     "A later record with the same key in the final read, or a transaction without an acknowledged commit",
@@ -46,7 +47,8 @@ constexpr AllowanceKind kDeposedCoordinator{
 constexpr AllowanceKind kReissuedGeneration{
     "reissued-generation", Effect::stale,
     "Two owners in one generation of a classic group, or a commit in an older one",
-    "A new leader epoch in the group's partition of `__consumer_offsets` between the two commits",
+    "A new leader epoch in the group's partition of `__consumer_offsets` from 1 s before the first commit to the "
+    "second",
     "The first commit preceded every assignment of its generation, which was therefore not yet replicated"};
 constexpr AllowanceKind kClientResend{
     "client-resend", Effect::client, "Duplicates with another producer epoch or sequence",
@@ -77,6 +79,10 @@ constexpr AllowanceKind kLostDeliveries{
 constexpr AllowanceKind kLoweredLimit{"lowered-limit", Effect::protocol, "A delivery above the lowered limit",
                                       "A confirmed change of the limit",
                                       "Records that were waiting when it took effect"};
+constexpr AllowanceKind kEndedLock{
+    "ended-lock", Effect::stale, "Overlapping locks of a record, or a delivery count that was returned twice",
+    "A new leader epoch or a clock drift; with a client that hides its sessions, or without traces, any fault",
+    "From the first fetch to the last acknowledgement; a fault counts until 5 s after its heal"};
 
 std::string bounds_text(const Allowance& allowance, std::uint64_t t0_ns) {
   std::vector<std::string> parts;

@@ -29,14 +29,14 @@ struct AllowanceKind {
 // NOLINTBEGIN(readability-identifier-naming): constexpr where they are defined
 extern const AllowanceKind kRetention, kDeleteRecords, kCompaction, kUncleanElection, kPowerLoss, kDiskCorruption,
     kUnreplicatedWrite, kDeposedLeader, kDeposedCoordinator, kReissuedGeneration, kClientResend, kAbandonedBatch,
-    kProducerExpiry, kLateEndTxn, kLateWrite, kLateOffsetCommit, kLostDeliveries, kLoweredLimit;
+    kProducerExpiry, kLateEndTxn, kLateWrite, kLateOffsetCommit, kLostDeliveries, kLoweredLimit, kEndedLock;
 // NOLINTEND(readability-identifier-naming)
 
 inline constexpr std::array kAllowanceKinds{
     &kRetention,        &kDeleteRecords,     &kCompaction,     &kUncleanElection,    &kPowerLoss,
     &kDiskCorruption,   &kUnreplicatedWrite, &kDeposedLeader,  &kDeposedCoordinator, &kReissuedGeneration,
     &kClientResend,     &kAbandonedBatch,    &kProducerExpiry, &kLateEndTxn,         &kLateWrite,
-    &kLateOffsetCommit, &kLostDeliveries,    &kLoweredLimit};
+    &kLateOffsetCommit, &kLostDeliveries,    &kLoweredLimit,   &kEndedLock};
 
 // The defaults mean that there is no such bound. All ranges are inclusive.
 struct Allowance {

@@ -23,7 +23,7 @@ inline std::string ruling(const Verdict& verdict, const char* property) {
   for (const Allowance& allowance : verdict.allowances)
     if (allowance.anomalies.contains(property))
       return allowance.observed || verdict.outcome == Outcome::pass ? allowance.kind->name : "unknown";
-  return "none";
+  return row.count > 0 && row.status == Standing::unknown && verdict.outcome != Outcome::pass ? "unknown" : "none";
 }
 
 }  // namespace ordeal::checker::testing

@@ -55,17 +55,23 @@ TEST_CASE("a deletion explains only earlier records of its partition") {
   CHECK(deleted(4, "the older half of t/1 deleted") == "violated");
 }
 
-TEST_CASE("a deletion explains a skip only below the log start offset") {
-  const auto skipped = [](Offset start) {
+TEST_CASE("a deletion explains a skip only below the log start offset, and only once it can have acted") {
+  const auto skipped = [](Offset start, const Context& context = retaining(3000, -1)) {
     Script script;
-    script.send(0, 0).send(1, 1).send(2, 2).send(3, 3).poll({{0, 0}, {3, 3}}).later(10);
+    script.send(0, 0).send(1, 1).send(2, 2).send(3, 3).later(2).poll({{0, 0}, {3, 3}}).later(10);
     script.recorder().read(script.now(), 9, 0, 1, 1);
     std::vector<std::pair<Offset, std::uint64_t>> log{{2, 2}, {3, 3}};
     if (start == 3) log.erase(log.begin());
-    return ruling(script.audit(log, 4, true, 0, start).judge(retaining(1000, -1)), "int-poll-skip");
+    return ruling(script.audit(log, 4, true, 0, start).judge(context), "int-poll-skip");
   };
   CHECK(skipped(3) == "retention");
   CHECK(skipped(2) == "violated");
+  CHECK(skipped(3, retaining(3100, -1)) == "unknown");
+  for (const std::uint64_t at_ms : {1900U, 2100U}) {
+    Context context = retaining(-1, -1);
+    inject(context, "records.delete", {"n1"}, at_ms, 3000, "the older half of t/0 deleted");
+    CHECK(skipped(3, context) == (at_ms < 2000 ? "delete-records" : "unknown"));
+  }
 }
 
 TEST_CASE("a deletion does not hide a dirty read") {

@@ -78,6 +78,20 @@ TEST_CASE("a late commit explains a dirty read only if its marker can precede th
   CHECK(dirty(false, true) == "violated");
 }
 
+TEST_CASE("a dirty read of a record that was deleted since is explained only by a late commit that can reach it") {
+  const auto dirty = [](const SlowEnd& run) {
+    TxnScript script(1);
+    run.begin(script);
+    script.begin(2).put(0, 0, 0, 2).poll({{0, 0}}).finish(2).later(10);
+    Context context = run.context();
+    context.settings.retention_ms = context.settings.retention_bytes = 0;
+    return ruling(script.Script::audit({}, 2, true, 0, 2).judge(context), "intermediate-read");
+  };
+  CHECK(dirty({.commit = true, .gap_s = 16}) == "late-end-txn");
+  CHECK(dirty({.commit = true, .gap_s = 17}) == "violated");
+  CHECK(dirty({.commit = false}) == "violated");
+}
+
 TEST_CASE("a write without a response explains only itself in a later transaction") {
   const auto committed = [](bool acknowledged_too) {
     TxnScript script(1);

@@ -140,6 +140,18 @@ class LossFinder {
     return settings_.acks == Acks::all && unreliable.size() < min_isr();
   }
 
+  // Whether the ISR had only these replicas at some time since the first of their disks was corrupted.
+  [[nodiscard]] bool was_whole_isr(const std::set<NodeId>& corrupt, std::uint64_t to_ns) const {
+    std::uint64_t from_ns = to_ns;
+    for (const Corruption& corruption : corruptions_)
+      if (corruption.to_ns >= to_ns) from_ns = std::min(from_ns, corruption.from_ns);
+    for (std::size_t i = 0; i < story_.isr.size(); ++i) {
+      const bool replaced = i + 1 < story_.isr.size() && story_.isr[i + 1].t_ns < from_ns;
+      if (!replaced && story_.isr[i].t_ns <= to_ns && std::ranges::includes(corrupt, story_.isr[i].isr)) return true;
+    }
+    return false;
+  }
+
   void add_corruption(std::uint64_t to_ns) {
     const std::set<NodeId> corrupt = corrupt_between(to_ns, to_ns);
     const auto because = [&](const char* reason, bool observed = true) {
@@ -151,10 +163,7 @@ class LossFinder {
     };
     if (leader_acks_) losses_.push_back({because("and acks=1 waits for one disk"), false});
     if (intact_copy_remains(corrupt)) return;
-    const auto all_corrupt = [&](const IsrState& state) {
-      return state.t_ns <= to_ns && std::ranges::includes(corrupt, state.isr);
-    };
-    if (std::ranges::any_of(story_.isr, all_corrupt) || evidence_.are_all_brokers(corrupt))
+    if (was_whole_isr(corrupt, to_ns) || evidence_.are_all_brokers(corrupt))
       losses_.push_back({because("which includes every in-sync replica")});
     else if (!evidence_.is_fully_traced(partition_))
       losses_.push_back({because("and the in-sync replicas were not recorded", false)});

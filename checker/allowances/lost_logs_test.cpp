@@ -85,7 +85,11 @@ TEST_CASE("a corrupt last replica explains no loss while another disk has the co
   SUBCASE("the others shut down uncleanly without fsync") { context.settings.fsync = false; }
   SUBCASE("a second disk is corrupt") { inject(context, "disk.wipe", {"n2"}, 5000, 5001); }
   CHECK(loss_of(1, context) == "disk-corruption");
-  context.traces.pop_back();
+  context.traces.push_back(leader(4001 * kMs, 1, 3));
+  CHECK(loss_of(1, context) == "disk-corruption");
+  context.traces.back().t_ns = 3999 * kMs;
+  CHECK(loss_of(1, context) == "violated");
+  context.traces.resize(1);
   CHECK(loss_of(1, context) == "violated");
   context.settings.acks = Acks::leader;
   CHECK(loss_of(1, context) == "disk-corruption");

@@ -19,6 +19,12 @@ class ShareDeliveries final : public Causes {
           {.kind = &kLoweredLimit,
            .cause = "a record that is waiting when the limit is lowered to its delivery count is delivered once more",
            .where = name});
+    if (anomaly.symptom == Symptom::interrupted_lock)
+      return stored(
+          {.kind = &kEndedLock,
+           .cause = "a leader change or a fault can have ended a lock before its member acknowledged the record",
+           .observed = evidence.knows_all_faults(),
+           .where = name});
     return nullptr;
   }
 };

@@ -21,6 +21,8 @@ struct Row {
     const bool upheld = reported.status == Standing::held || reported.status == Standing::allowed;
     return upheld && reported.promised == Promise::promised;
   }
+  // Without a site, the run cannot have shown a violation, so it should not claim that the guarantee held.
+  [[nodiscard]] bool false_claim() const { return passed() > 0 || (claims_held() && planted == 0); }
 };
 
 struct AuditOptions {

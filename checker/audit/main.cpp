@@ -26,7 +26,8 @@ The run directory is not changed.
   --stable-wait S   audit_stable_s of the run's workload: how long its final read waits for open transactions (30)
   --json            print one JSON object
 
-Exit: 0 no plant passed without an allowance, 1 one did, 3 the run cannot be read, 64 bad usage.
+Exit: 1 a plant passed without an allowance or an upheld guarantee has no site, 3 the run cannot be read,
+64 bad usage, otherwise 0.
 )";
 
 int report_error(int code, std::string_view problem) {
@@ -35,7 +36,7 @@ int report_error(int code, std::string_view problem) {
 }
 
 const char* result_of(const Row& row) {
-  if (row.passed() > 0) return "missed";
+  if (row.false_claim()) return "missed";
   if (row.claims_held()) return row.detected > 0 ? "detected" : "not detected";
   if (!row.reported.checked) return "not checked";
   return row.reported.promised == Promise::promised ? "not held" : "not promised";
@@ -79,7 +80,7 @@ int run(int argc, char** argv) {
   const auto rows = audit_run(*history, *context, options);
   if (!rows) return report_error(kBadRun, rows.error().text);
   print_rows(*rows, as_json);
-  return std::ranges::any_of(*rows, [](const Row& row) { return row.passed() > 0; }) ? 1 : 0;
+  return std::ranges::any_of(*rows, &Row::false_claim) ? 1 : 0;
 }
 
 }  // namespace

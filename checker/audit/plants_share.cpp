@@ -87,21 +87,13 @@ bool polled_afterwards(const Acquisition& first, const Acquisition& other) {
 }
 
 // Another member is waiting in a poll while the first holds the lock, and receives the record at once.
-// Only locks that provably last are used. If the client does not report the broker, a fault can end a lock unnoticed.
+// Only locks that cannot have expired are used, with a tenth of their duration to spare.
 Plants lock_twice(const Recorded& run) {
-  const Evidence evidence(run.context);
-  const auto calm = [&](const Acquisition& one) {
-    return confirmed(one) && (one.node != kNoNode || !evidence.troubled_between(one.requested_ns, one.ack_done_ns));
-  };
-  const auto held = deliveries(run, [&](const Acquisition& one, const ShareHistory& queue) {
-    const Acquisition* before = &one == queue.acquisitions.data() ? nullptr : std::prev(&one);
-    const bool released = before != nullptr && before->offset == one.offset && calm(*before);
-    return calm(one) &&
-           one.received_ns < std::max(one.requested_ns, released ? before->ack_sent_ns : 0) + queue.lock_ns;
-  });
+  const auto held = deliveries(run, [](const Acquisition& one, const ShareHistory&) { return one.session_open; });
+  const std::uint64_t lock_ns = held.empty() ? 0 : held.front().queue->lock_ns / 10 * 9;
   const auto waits = [&](const Acquisition& first, const Acquisition& other) {
-    return other.process != first.process && other.polled_ns < first.ack_sent_ns &&
-           first.received_ns + 1 < first.ack_sent_ns && other.received_ns > first.received_ns && calm(other);
+    return other.process != first.process && other.session_open && other.received_ns > first.received_ns &&
+           std::max(first.received_ns + 1, other.polled_ns) < std::min(first.ack_sent_ns, first.requested_ns + lock_ns);
   };
   return at_sites(paired(held, waits), [&run](Draft& draft, const Deliveries& site) {
     deliver_again(run, draft, site);

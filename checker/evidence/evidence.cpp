@@ -43,7 +43,7 @@ void apply(const FaultEvent& event, FaultSpan& span) {
     span.evidence += (span.evidence.empty() ? "" : "; ") + evidence;
   if (const std::string planned = text_of(event.body, "planned"); !planned.empty()) span.planned = planned;
   if (const std::string resolved = text_of(event.body, "resolved"); !resolved.empty()) span.resolved = resolved;
-  span.invoked |= event.event == "fault.invoke" || event.event == "fault.begin";
+  if (!span.invoked_ns && (event.event == "fault.invoke" || event.event == "fault.begin")) span.invoked_ns = event.t_ns;
   if (event.event != "fault.converged") span.last_event_ns = event.t_ns;
   if (event.event == "fault.begin") {
     // The effect may have begun before it was observed.

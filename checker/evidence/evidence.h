@@ -21,7 +21,7 @@ struct FaultSpan {
   std::set<std::int32_t> nodes;  // the targets that are brokers
   std::string planned, resolved, evidence;
   std::string status = "planned";  // planned, acted, missed, superseded, failed
-  bool invoked = false;
+  std::optional<std::uint64_t> invoked_ns;
   bool verified = false;           // its begin was proved
   bool took_hold = false;          // something happened to the cluster, even if not where the plan wanted it
   std::uint64_t begin_ns = 0;

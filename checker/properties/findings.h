@@ -36,6 +36,7 @@ enum class Symptom : std::uint8_t {
   outdated,           // the response contradicts only what a later leader or coordinator may have done
   unassigned,         // the earlier commit was in a classic generation whose assignment no member had received
   unseen_deliveries,  // the record's deliveries and the lost responses add up to its limit
+  interrupted_lock,   // the leader epoch, the session or the clock that a lock rests on did not provably last
   lowered_limit,      // the delivery exceeds only a limit that was lowered while the record waited
 };
 

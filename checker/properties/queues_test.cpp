@@ -132,7 +132,11 @@ TEST_CASE("double-lock: only where both sessions and one leader are known to hav
   CHECK(both(std::move(Queue().get(7, 0, 1).wait(11)), 1, "INVALID_RECORD_STATE") == Standing::violated);
   CHECK(both(std::move(Queue().get(7, 0, 1).wait(11)), 2, "INVALID_RECORD_STATE") == Standing::held);
   CHECK(both(std::move(Queue().get(7, 0, 1)), 2, "SHARE_SESSION_NOT_FOUND") == Standing::held);
-  CHECK(both(std::move(Queue().get(7, 0, 1).elect(1)), 1, "INVALID_RECORD_STATE") == Standing::held);
+  CHECK(both(std::move(Queue().get(7, 0, 1).elect(1)), 1, "INVALID_RECORD_STATE") == Standing::allowed);
+  CHECK(both(std::move(Queue().elect(1).get(7, 0, 1)), 1, "INVALID_RECORD_STATE") == Standing::violated);
+  CHECK(both(std::move(Queue().get(7, 0, 1, 2)), 1, "INVALID_RECORD_STATE") == Standing::violated);  // n2 never led
+  CHECK(Queue().get(7, 0, 1).get(8, 0, 2).ack(7, 0, accept).of("double-lock") == Standing::violated);
+  CHECK(Queue().get(7, 0, 1).get(8, 0, 1).ack(7, 0, accept).of("double-lock") == Standing::held);
 }
 
 TEST_CASE("delivered-after-ack: by the same leader or a later one, but not by one that was deposed") {
@@ -240,6 +244,20 @@ TEST_CASE("lock-not-returned: a later record is delivered first, or nothing is d
         Standing::violated);
 }
 
+TEST_CASE("a record at its limit that is still not archived after the drain prevents a pass, even under a fault") {
+  Queue queue;
+  queue.fault("proc.kill", 99).get(7, 0, 3).get(8, 1, 1).ack(8, 1, accept).wait(30).get(8, kNoOffset, -1);
+  CHECK(queue.verdict(0).outcome == Outcome::unknown);
+}
+
+TEST_CASE("an unconfirmed accept does not explain a start offset that stays at its record") {
+  for (const Offset start : {0, 2}) {
+    Queue queue;
+    queue.get(7, 0, 1).ack(7, 0, accept, "_TRANSPORT").get(8, 1, 1).ack(8, 1, accept).wait(30).get(8, kNoOffset, -1);
+    CHECK(queue.verdict(start).outcome == (start == 0 ? Outcome::unknown : Outcome::pass));
+  }
+}
+
 TEST_CASE("double-lock: a prefetching client cannot have acquired a record before it was sent") {
   const auto both = [](Queue& queue, std::int32_t count) {
     queue.prefetched(8, 0, count).ack(8, 0, accept).ack(7, 0, accept, "INVALID_RECORD_STATE");
@@ -249,7 +267,8 @@ TEST_CASE("double-lock: a prefetching client cannot have acquired a record befor
   CHECK(both(adapter_queue().produce().prefetched(7, 0, 1).wait(3), 2) == Standing::held);
   // The first lock may have expired in the client's buffer, or ended with a connection.
   CHECK(both(adapter_queue().produce().wait(4).prefetched(7, 0, 1), 2) == Standing::unknown);
-  CHECK(both(adapter_queue().fault("proc.pause", 9).produce().prefetched(7, 0, 1), 2) == Standing::unknown);
+  CHECK(both(adapter_queue().fault("proc.pause", 9).wait(13).produce().prefetched(7, 0, 1), 2) == Standing::unknown);
+  CHECK(both(adapter_queue().fault("proc.pause", 9).wait(14).produce().prefetched(7, 0, 1), 2) == Standing::violated);
   // One leader epoch never returns the same count twice, under any faults.
   CHECK(both(adapter_queue().fault("proc.pause", 9).produce().wait(4).prefetched(7, 0, 1), 1) == Standing::violated);
   CHECK(both(adapter_queue().produce().prefetched(7, 0, 1).elect(2), 1) == Standing::unknown);

@@ -62,7 +62,11 @@ def test_searches_find_bugs_without_their_scripts_and_resume(tmp_path):
     assert (found["A2"]["found"], found["A2"]["searches"], found["A2"]["seeds_tried"]) == (0, 3, 30), "a search ends at its cap"
     assert done.returncode == 3, "finding it by seed does not repair its script"
     done = ordeal(*words, runs=tmp_path)
-    assert "6 of 6 searches are already recorded in" in done.stderr and done.returncode == 0, told(done)
+    assert "already recorded" not in done.stderr and done.returncode == 0, told(done)
+    ledger = tmp_path / "corpus-search.json"
+    ledger.write_text(json.dumps(dict(list(json.loads(ledger.read_text()).items())[1:])))
+    done = ordeal(*words, runs=tmp_path)
+    assert "5 of 6 searches are already recorded in" in done.stderr and done.returncode == 0, told(done)
     done = ordeal(*words[:-3], "--cap", "11s", runs=tmp_path)
     assert "are in" not in done.stdout, "another cap is another search"
 

@@ -24,11 +24,14 @@ static_assert(Duration(kIdleFor) < history::kShareDrainWait,
 struct Lock {
   const Acquisition* of = nullptr;
   std::uint64_t expires_ns = 0;
+  bool drifts = false;  // so it can have expired at any time
 
   // The member held the record until then at least, if its session and its leader lasted.
   [[nodiscard]] std::uint64_t held_until() const { return std::min(of->ack_sent_ns, expires_ns); }
   // The acknowledgement was confirmed before the lock can have expired.
-  [[nodiscard]] bool confirmed_in_time() const { return of->ack_state == Sent::ok && of->ack_done_ns < expires_ns; }
+  [[nodiscard]] bool confirmed_in_time() const {
+    return of->ack_state == Sent::ok && of->ack_done_ns < expires_ns && !drifts;
+  }
 };
 
 class ShareGroupCheck {
@@ -62,9 +65,11 @@ class ShareGroupCheck {
       const auto own = std::ranges::equal_range(all, offset, {}, &Acquisition::offset);
       if (!may_be_deleted(partition, value, offset)) {
         if ((partition.seen[at] & kSlotAudited) != 0) ending(offset, value, own);
-      } else if (std::ranges::none_of(own, [this](const Acquisition& one) { return one.settles() && !refused(one); })) {
-        scope_->findings.add({&kForgottenRecord, Symptom::unproven, object_, offset, -1, value});
+        continue;
       }
+      if (!own.empty()) check_passed(offset, own);
+      if (std::ranges::none_of(own, [this](const Acquisition& one) { return one.settles() && !refused(one); }))
+        scope_->findings.add({&kForgottenRecord, Symptom::unproven, object_, offset, -1, value});
     }
   }
 
@@ -167,23 +172,26 @@ class ShareGroupCheck {
           since_ns = std::max(since_ns, before.ack_sent_ns);
       }
       const bool drifts = clock_drifts(since_ns, since_ns + queue_->lock_ns);
-      locks.push_back({&one, since_ns + (drifts ? 0 : queue_->lock_ns / 10 * 9)});
+      locks.push_back({&one, since_ns + queue_->lock_ns / 10 * 9, drifts});
     }
     return locks;
   }
 
-  [[nodiscard]] bool locked_twice(const Lock& earlier, const Lock& later) const {
+  void check_overlap(const Lock& earlier, const Lock& later) {
     const Acquisition& first = *earlier.of;
     const Acquisition& second = *later.of;
-    if (first.process == second.process || !first.session_open || !second.session_open ||
-        second.received_ns >= first.ack_sent_ns)
-      return false;
-    const std::uint64_t until_ns = std::max(first.ack_done_ns, second.ack_done_ns);
-    if (first.count == second.count) return one_leader(first, second, until_ns);
+    if (first.process == second.process || !first.session_open || second.received_ns >= first.ack_sent_ns) return;
+    if (second.count <= first.count && !second.session_open) return;  // its lock may have come first, and ended
     // With a lower count the second member acquired the record first, so its lock must have lasted too.
     const bool overlap = second.received_ns < earlier.held_until() &&
                          (second.count > first.count || second.received_ns < later.held_until());
-    return overlap && undisturbed(first, second, until_ns);
+    if (first.count != second.count && !overlap) return;
+    const std::uint64_t until_ns = std::max(first.ack_done_ns, second.ack_done_ns);
+    const bool lasted = first.count == second.count
+                            ? one_leader(first, second, until_ns)
+                            : undisturbed(first, second, until_ns) && !earlier.drifts && !later.drifts;
+    const Symptom doubt = first.node != second.node ? Symptom::outdated : Symptom::interrupted_lock;
+    scope_->findings.add(about(&kDoubleLock, {&first, &second}, lasted ? Symptom::plain : doubt));
   }
 
   // A double lock could have been seen only where another member consumed the partition at about the same time.
@@ -218,7 +226,11 @@ class ShareGroupCheck {
         later.received_ns >= acked.ack_sent_ns &&
         one_leader(acked, later, std::max(acked.ack_done_ns, later.received_ns)))
       return true;
-    if (later.polled_ns <= acked.ack_done_ns || later.count < acked.count) return false;
+    // In a simulation, a member polls at the very instant of the confirmation.
+    const bool polled_later = later.process == acked.process
+                                  ? acked.done < later.poll && acked.ack_done_ns < later.received_ns
+                                  : acked.ack_done_ns < later.polled_ns;
+    if (!polled_later || later.count < acked.count) return false;
     if (later.count == acked.count) return one_leader(acked, later, acked.ack_done_ns);
     return lock.confirmed_in_time() && undisturbed(acked, later, acked.ack_done_ns);
   }
@@ -230,8 +242,10 @@ class ShareGroupCheck {
     const Symptom symptom = may_be_deposed(acked, later) ? Symptom::outdated : Symptom::plain;
     if (acked.settles())
       scope_->findings.add(about(&kDeliveredAfterAck, {&acked, &later}, symptom));
-    else if (later.count <= acked.count && !epoch_may_change(acked.requested_ns, acked.ack_done_ns))
-      scope_->findings.add(about(&kDeliveryCountRegression, {&acked, &later}, symptom));
+    else if (later.count <= acked.count)
+      scope_->findings.add(
+          about(&kDeliveryCountRegression, {&acked, &later},
+                epoch_may_change(acked.requested_ns, acked.ack_done_ns) ? Symptom::interrupted_lock : symptom));
   }
 
   // When the record of a silent member must be available again.
@@ -279,7 +293,7 @@ class ShareGroupCheck {
     const Acquisition& one = *lock.of;
     Findings& findings = scope_->findings;
     findings.looked(&kRedelivery);
-    if (one.received_ns < lock.held_until() && in_calm_session(one)) exclusive_.push_back(&one);
+    if (one.received_ns < lock.held_until() && !lock.drifts && in_calm_session(one)) exclusive_.push_back(&one);
     if (one.ack_state == Sent::ok && !may_be_deposed(one, one)) {
       if (one.settles())
         findings.looked(&kDeliveredAfterAck);
@@ -316,7 +330,7 @@ class ShareGroupCheck {
       count_opportunities(locks[i]);
       beyond_limit(one, i == 0 ? nullptr : &all[i - 1]);
       for (std::size_t j = i + 1; j < all.size(); ++j) {
-        if (locked_twice(locks[i], locks[j])) scope_->findings.add(about(&kDoubleLock, {&one, &all[j]}));
+        check_overlap(locks[i], locks[j]);
         if (one.ack_state == Sent::ok) after_confirmation(locks[i], all[j]);
       }
       if (i + 1 == all.size()) continue;
@@ -380,7 +394,10 @@ class ShareGroupCheck {
     const Unsettled if_skipped = record;
     for (const Acquisition& one : all) {
       if (one.settles() && !refused(one)) {  // an unconfirmed acknowledgement may have settled it, which proves nothing
-        if (one.ack_state == Sent::ok) count_provable_skip(if_skipped);
+        if (one.ack_state == Sent::ok)
+          count_provable_skip(if_skipped);
+        else
+          check_passed(offset, all);
         return;
       }
       record.count = std::max(record.count, one.count);
@@ -398,12 +415,18 @@ class ShareGroupCheck {
     return last_ns;
   }
 
+  // The record may have been settled, archived or deleted. But then the start offset passes it during a long drain.
+  void check_passed(std::int64_t offset, std::span<const Acquisition> all) {
+    if (offset == queue_->final_start && queue_->idle_ns > last_confirmed_activity(all) + queue_->lock_ns + kIdleFor)
+      scope_->findings.add({&kForgottenRecord, Symptom::unproven, object_, offset});
+  }
+
   void unsettled(const Unsettled& record, std::uint64_t value, std::uint64_t last_ns,
                  std::span<const Acquisition> all) {
     const bool idle = idle_after(last_ns);
     const bool first = record.offset == queue_->final_start;
     const bool holds_up = idle && first;  // so it was not archived
-    if (!holds_up && record.count >= record.limit) return;
+    if (!holds_up && record.count >= record.limit) return check_passed(record.offset, all);
 
     Finding finding{.prop = &kForgottenRecord,
                     .object = object_,

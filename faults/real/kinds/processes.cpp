@@ -90,15 +90,19 @@ class Restart final : public Outage {
   // This is not the planned fault, so it does not count. The nodes still have to come back.
   void give_up(std::string why) {
     std::string killed;
+    bool other_failure = false;
     for (Managed* victim : victim_processes()) {
       if (const Fault* other = killer_of(*victim)) {  // it starts the process again once its disk is ready
         add(killed, victim->id + ": fault " + other->step.id + " killed it during its shutdown");
         continue;
       }
+      other_failure |= why.contains(victim->id + ": ");
       if (victim->running() || victim->incarnation != victims.at(victim->id)) continue;
-      if (const Status started = world().start_serving(*victim); !started) add(why, started.error().text);
+      const Status started = world().start_serving(*victim);
+      if (!started) add(why, started.error().text);
+      other_failure |= !started;
     }
-    killed.empty() ? failed(why) : missed(killed + "; " + why, true);
+    killed.empty() || other_failure ? failed(why) : missed(killed + "; " + why, true);
   }
 };
 

@@ -105,6 +105,17 @@ def test_a_kill_during_a_shutdown_supersedes_the_restart(binary):
     n.close()
 
 
+def test_a_kill_does_not_hide_that_another_node_failed_to_shut_down(binary):
+    n = Nemesis(binary, nodes=2, clients=0)
+    n.node(1, "stubborn")
+    n.node(2, "stubborn")
+    restart = n.send("fault.begin", id="restart", do="proc.restart", on="all", params={"timeout": "2s"})
+    n.event("fault.invoke", id="restart")
+    n.call("fault.begin", id="kill", do="proc.kill", on="n1")
+    assert n.answer(restart)["status"] == "failed"
+    n.close()
+
+
 def test_a_node_that_is_killed_twice_more_while_it_starts_heals_all_three_faults(binary):
     n = Nemesis(binary, nodes=1)
     n.node(1, "slow")

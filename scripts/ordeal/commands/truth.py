@@ -8,7 +8,7 @@ from ordeal import paths, runs
 from ordeal.cli import Parser
 from ordeal.errors import usage
 from ordeal.simulation import resumption
-from ordeal.tail import append
+from ordeal.tail import Tail, append
 from ordeal.terminal import seconds
 from ordeal.toolchain import build
 from ordeal.trial import options
@@ -43,14 +43,14 @@ def main(arguments, terminal) -> int:
     base = paths.runs_dir() / "truth"
     base.mkdir(parents=True, exist_ok=True)
     ledger, rows = base / "ledger.jsonl", []
-    jobs = [(config, target, arguments.seed, time_s) for target in ([arguments.target] if arguments.target else truth.TARGETS) for config in chosen]
-    planned = {row["again"]: [row[key] for key in ("programs", "config", "expected")] for row in (truth.new_row(*job) for job in jobs)}
+    jobs = [(config, truth.new_row(config, target, arguments.seed, time_s)) for target in ([arguments.target] if arguments.target else truth.TARGETS) for config in chosen]
+    planned = {row["again"]: [row[key] for key in ("programs", "config", "expected")] for _, row in jobs}
     campaign, earlier = resumption.resume(ledger, resumption.fingerprint(planned, ()), () if arguments.afresh else planned, "again")
     done = {row["again"]: row for row in earlier if row["code"] != truth.OPEN}
-    for job in jobs:
-        row = truth.new_row(*job)
+    findings = {base / Path(row["folder"]).name for row in Tail(ledger).read() if row.get("code") == truth.DIFFERS and row.get("folder")}
+    for config, row in jobs:
         if not (known := done.get(row["again"])):
-            row = held(job[0], row, base / f"{row['target']}-{row['name']}", arguments.keep, terminal)
+            row = held(config, row, runs.vacate(base / f"{row['target']}-{row['name']}", findings), arguments.keep, terminal)
             append(ledger, row | {"campaign": campaign})
         rows.append(known or row)
         terminal.line(line_of(rows[-1], terminal) + (" (from the ledger)" if known else ""))
@@ -79,7 +79,6 @@ def wanted(names: list[str]) -> list[truth.Config]:
 
 def held(config: truth.Config, row: dict, folder: Path, keep: bool, terminal) -> dict:
     """One trial. Its folder stays unless it ended as it had to."""
-    folder = runs.vacate(folder)
     began, spec = time.monotonic(), options.of_command(row["again"], folder)
 
     def tried() -> dict:

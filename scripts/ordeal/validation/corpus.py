@@ -112,8 +112,11 @@ class Search:
         return [found for turn in range(SEARCHES) if (found := self.done.get(self._slot(name, turn)))]
 
     def todo(self, names: list[str]) -> list[tuple[str, int]]:
-        """First searches of every bug before second ones, so that an interrupted campaign has something of each."""
-        return [(name, turn) for turn in range(SEARCHES) for name in names if self._slot(name, turn) not in self.done]
+        """First searches of every bug before second ones, so that an interrupted campaign has something of each. A finished campaign starts again."""
+        wanted = {self._slot(name, turn): (name, turn) for turn in range(SEARCHES) for name in names}
+        if wanted.keys() <= self.done.keys():
+            self.done = {slot: result for slot, result in self.done.items() if slot not in wanted}
+        return [search for slot, search in wanted.items() if slot not in self.done]
 
     def _slot(self, name: str, turn: int) -> str:
         return " ".join([self.key, name, str(turn + 1), f"{self.cap_s:g}s", *self.words])
