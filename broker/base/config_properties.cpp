@@ -65,7 +65,8 @@ Status take_line(std::string_view line, Keys keys, ConfigMap& given) {
   Result<std::string> value = unescaped(trim(line.substr(at + 1)));
   if (!value) return fail(std::move(value).error());
   if (keys == Keys::broker && !value->contains("${")) ORDEAL_TRY(plain_given(*name, *value));
-  if (!given.emplace(*name, std::move(*value)).second) return wrong(fmt::format("'{}' is set twice", *name));
+  if (!given.insert_or_assign(*name, std::move(*value)).second && keys == Keys::broker)
+    return wrong(fmt::format("'{}' is set twice", *name));
   return {};
 }
 

@@ -2,6 +2,9 @@
 
 #include <fmt/format.h>
 #include <openssl/pkcs12.h>
+#include <openssl/provider.h>
+
+#include "broker/real/java_key_store.h"
 
 namespace ordeal::real {
 namespace {
@@ -24,7 +27,10 @@ Result<KeyStore> parse_pem(const env::TlsOptions::Store& store) {
 
 Result<KeyStore> parse_pkcs12(const env::TlsOptions::Store& store) {
   const openssl::Owned<PKCS12, PKCS12_free> archive(d2i_PKCS12_bio(openssl::reader_of(store.content).get(), nullptr));
-  if (!archive) return fail(Errc::invalid_argument, "the content is neither PEM nor PKCS#12");
+  if (!archive) return fail(Errc::invalid_argument, "the content is not PEM, PKCS#12 or JKS");
+  // Older stores use RC2. If its provider is not installed, only they fail.
+  const openssl::Owned<OSSL_PROVIDER, OSSL_PROVIDER_unload> legacy(OSSL_PROVIDER_try_load(nullptr, "legacy", 1));
+  ERR_clear_error();
   EVP_PKEY* key = nullptr;
   X509* own = nullptr;
   STACK_OF(X509)* others = nullptr;
@@ -42,15 +48,11 @@ Result<KeyStore> parse_pkcs12(const env::TlsOptions::Store& store) {
 
 }  // namespace
 
-Result<KeyStore> parse_key_store(const env::TlsOptions::Store& store) {
-  if (store.content.starts_with("\xfe\xed\xfe\xed")) {
-    return fail(Errc::invalid_argument,
-                fmt::format("{0}: JKS is not supported; convert it with `keytool -importkeystore -srckeystore {0} "
-                            "-destkeystore {0}.p12 -deststoretype PKCS12`",
-                            store.name));
-  }
+Result<KeyStore> parse_key_store(const env::TlsOptions::Store& store, const KeyPassword& key_password) {
   ERR_clear_error();
-  Result<KeyStore> parsed = store.content.contains("-----BEGIN ") ? parse_pem(store) : parse_pkcs12(store);
+  Result<KeyStore> parsed = store.content.starts_with(kJksMagic)    ? parse_jks(store, key_password)
+                            : store.content.contains("-----BEGIN ") ? parse_pem(store)
+                                                                    : parse_pkcs12(store);
   ERR_clear_error();
   if (!parsed) return fail(parsed.error().at(store.name));
   if (parsed->certificates.empty()) return fail(Errc::invalid_argument, store.name + ": it contains no certificate");

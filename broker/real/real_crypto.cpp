@@ -49,7 +49,7 @@ class OpenSslContext final : public env::TlsContext {
 };
 
 Status use_keys(SSL_CTX* context, const env::TlsOptions::Store& store) {
-  const Result<KeyStore> keys = parse_key_store(store);
+  const Result<KeyStore> keys = parse_key_store(store, "");
   if (!keys) return fail(keys.error());
   if (!keys->key) return fail(Errc::invalid_argument, store.name + ": it contains no private key");
   bool used = SSL_CTX_use_cert_and_key(context, keys->certificates.front().get(), keys->key.get(), nullptr, 1) == 1;

@@ -90,6 +90,11 @@ Result<Settings> load_client_settings(env::Env& env, const std::string& path) {
   if (!text) return fail(text.error());
   Result<ConfigMap> values = config_text::parse_properties(as_text(*text), path, config_text::Keys::any);
   if (!values) return fail(values.error());
+  ORDEAL_TRY(config_text::resolve_variables(*values, [&](const std::string& file) -> Result<std::string> {
+    const Result<Bytes> content = env.disk.read_file(file, kFileMax);
+    if (!content) return fail(content.error());
+    return std::string(as_text(*content));
+  }));
   values->try_emplace("sasl.mechanism", "GSSAPI");
   const auto protocol = find_security_protocol(values->try_emplace("security.protocol", "PLAINTEXT").first->second);
   if (!protocol)

@@ -26,11 +26,15 @@ VARIABLE = "ORDEAL_CLIENT_SECURITY"  # names the directory to the clients of ord
 LISTENERS = ("CLIENT", "REPLICATION", "CONTROLLER")
 JAVA, LIBRDKAFKA = "java.properties", "librdkafka.properties"
 TOKEN_LIFETIME_S = 8
+HASHED_NAME = "????????.[0-9]"  # of the certificates that OpenSSL finds in a directory
 ONLY_IN_LIBRDKAFKA = re.compile(
     r"^\s*(sasl\.(username|password|mechanisms|oauthbearer\.(method|client\.id))|ssl\.(ca|certificate|key)\.(location|pem))\s*=",
     re.MULTILINE,
 )
+ONLY_IN_JAVA = re.compile(r"^\s*(sasl\.jaas\.config|ssl\.truststore\.)", re.MULTILINE)
+ENV_PROVIDER = re.compile(r"^\s*config\.providers\.(\w+)\.class\b.*\.EnvVarConfigProvider", re.MULTILINE)
 USED_KEYS = re.compile(
+    r"config\.providers.*|"
     r"security\.protocol|sasl\.(mechanism|jaas\.config|oauthbearer\.(token\.endpoint\.url|scope|client\.credentials\..*))|"
     r"ssl\.(key\.password|(key|trust)store\..*|endpoint\.identification\.algorithm)"
 )
@@ -158,12 +162,11 @@ class Credentials:
     def read_client_config(self, file: str) -> list[str]:
         """Reads the security settings of a Java or librdkafka client, and returns its other keys."""
         try:
-            text = Path(file).read_text(encoding="utf-8-sig", errors="replace")
+            text = _decoded(Path(file).read_bytes())
         except OSError as error:
             raise usage(f"--client-config {file}: {error.strerror}") from error
-        source = (
-            self._write("converted.properties", properties_text(self._to_java(file, text))) if ONLY_IN_LIBRDKAFKA.search(text) else file
-        )
+        is_java = ONLY_IN_JAVA.search(text) or not ONLY_IN_LIBRDKAFKA.search(text)
+        source = self._write("converted.properties", _with_variables(file, text) if is_java else properties_text(self._to_java(file, text)))
         try:
             found = json.loads(_run("ordeal-workload", "credentials", source))
         except OrdealError as error:
@@ -198,7 +201,8 @@ class Credentials:
         for theirs, ours in (("ca", "truststore.certificates"), ("key", "keystore.key"), ("certificate", "keystore.certificate.chain")):
             if (path := given.pop(f"ssl.{theirs}.location", "")) not in ("", "probe"):
                 try:
-                    given[f"ssl.{theirs}.pem"] = Path(path).read_text(errors="replace")
+                    files = sorted(Path(path).glob(HASHED_NAME)) or [Path(path)]
+                    given[f"ssl.{theirs}.pem"] = "\n".join(one.read_text(errors="replace") for one in files)
                 except OSError as error:
                     raise usage(f"--client-config: {file}: ssl.{theirs}.location: {path}: {error.strerror}") from error
             if pem := given.pop(f"ssl.{theirs}.pem", ""):
@@ -214,6 +218,28 @@ class Credentials:
             login[f"extension_{name.strip()}"] = value
         given.pop("sasl.oauthbearer.method", "")
         return given | {"sasl.jaas.config": jaas_entry("PLAIN", login)}
+
+
+def _decoded(content: bytes) -> str:
+    try:
+        text = content.decode("utf-16" if content.startswith((b"\xff\xfe", b"\xfe\xff")) else "utf-8-sig")
+    except UnicodeError:
+        text = content.decode("latin-1")
+    return re.sub(r"\r\n?", "\n", text)
+
+
+def _with_variables(file: str, text: str) -> str:
+    """Resolves the variables of EnvVarConfigProvider. The parser resolves those of FileConfigProvider."""
+    providers = ENV_PROVIDER.findall(text)
+
+    def value(found: re.Match[str]) -> str:
+        if found[1] not in providers:
+            return found[0]
+        if found[2] not in os.environ:
+            raise usage(f"--client-config: {file}: the environment variable {found[2]} is not set")
+        return properties_text({"": os.environ[found[2]]})[1:-1]
+
+    return re.sub(r"^[ \t]*[#!].*|\$\{(\w+)\\?:(\w+)\}", value, text, flags=re.MULTILINE)
 
 
 def add_client_config(parser: argparse.ArgumentParser, scope: str = "") -> None:

@@ -125,7 +125,7 @@ def test_a_certificate_is_replaced_without_a_restart(tmp_path):
         before.close()
 
 
-@pytest.mark.parametrize(("content", "message"), [(b"\xfe\xed\xfe\xed" + bytes(40), "keytool -importkeystore"), (b"", "broker.store")])
+@pytest.mark.parametrize(("content", "message"), [(b"\xfe\xed\xfe\xed" + bytes(40), "not a JKS store"), (b"", "broker.store")])
 def test_an_unusable_keystore_prevents_the_start(tmp_path, content, message):
     (tmp_path / "broker.store").write_bytes(content)
     with pytest.raises(OrdealError) as raised:

@@ -15,21 +15,35 @@
 namespace ordeal::program {
 namespace {
 
-Result<std::string> to_pem(const env::TlsOptions::Store& store, bool with_key) {
+Result<std::string> to_pem(const env::TlsOptions::Store& store, const real::KeyPassword& key_password) {
   if (store.name.empty()) return "";
-  const Result<real::KeyStore> parsed = real::parse_key_store(store);
+  const Result<real::KeyStore> parsed = real::parse_key_store(store, key_password);
   if (!parsed) return fail(parsed.error());
+  if (key_password && !parsed->key) return fail(Errc::invalid_argument, store.name + ": it contains no private key");
   return real::openssl::written([&](BIO* to) {
-    if (with_key) PEM_write_bio_PrivateKey(to, parsed->key.get(), nullptr, nullptr, 0, nullptr, nullptr);
+    if (key_password) PEM_write_bio_PrivateKey(to, parsed->key.get(), nullptr, nullptr, 0, nullptr, nullptr);
     for (const auto& certificate : parsed->certificates) PEM_write_bio_X509(to, certificate.get());
   });
+}
+
+// Replaces the keystore with its PEM text, which it returns. A key in a JKS store may have a password of its own.
+Result<std::string> convert_keystore(security::Settings& settings) {
+  if (!uses_tls(settings.protocol)) return "";
+  const Result<env::TlsOptions> tls = security::tls_options_of(settings, false);
+  if (!tls) return fail(tls.error());
+  Result<std::string> pem = to_pem(tls->keys, settings.text("ssl.key.password"));
+  if (const auto file = settings.files.find("ssl.keystore.location"); pem && file != settings.files.end())
+    file->second = *pem;
+  return pem;
 }
 
 Result<nlohmann::json> describe_credentials(const std::string& path) {
   NullTrace trace;
   real::RealEnv world(trace, 0);
-  const Result<security::Settings> settings = security::load_client_settings(world.env, path);
+  Result<security::Settings> settings = security::load_client_settings(world.env, path);
   if (!settings) return fail(settings.error());
+  const Result<std::string> identity = convert_keystore(*settings);
+  if (!identity) return fail(identity.error());
   const auto credentials = security::ClientCredentials::create(
       world.crypto, *settings, settings->values.at("sasl.mechanism"), client::access_token);
   if (!credentials) return fail(credentials.error().at(path));
@@ -46,9 +60,8 @@ Result<nlohmann::json> describe_credentials(const std::string& path) {
   if (!uses_tls(settings->protocol)) return described;
   const Result<env::TlsOptions> tls = security::tls_options_of(*settings, false);
   if (!tls) return fail(tls.error());
-  const Result<std::string> identity = to_pem(tls->keys, true);
-  const Result<std::string> authorities = to_pem(tls->trusted, false);
-  if (!identity || !authorities) return fail(identity ? authorities.error() : identity.error());
+  const Result<std::string> authorities = to_pem(tls->trusted, std::nullopt);
+  if (!authorities) return fail(authorities.error());
   described.update({{"identity", *identity}, {"authorities", *authorities}, {"verify_host", tls->verify_host}});
   return described;
 }
