@@ -49,7 +49,7 @@ class Run:
     @property
     def further_reasons(self) -> list[str]:
         """Those that the headline does not say already."""
-        return [reason for reason in self.verdict.get("reasons", []) if reason not in self.verdict.get("sentence", "")]
+        return [reason for reason in self.verdict.get("reasons", []) if reason not in self.verdict.get("sentence", "")] + [f"Note: {note}" for note in self.verdict.get("notes", [])]
 
     @property
     def kind(self) -> str:

@@ -62,7 +62,7 @@ def workload(spec: Spec, run_id: str, host: int, servers: str) -> dict:
         return total // spec.clients + (1 if host <= total % spec.clients else 0)
 
     def described(names: list[str]) -> list[dict]:
-        return [{"name": name, "partitions": spec.partitions, "replication": spec.rf, "configs": {"min.insync.replicas": str(spec.min_isr)}}
+        return [{"name": name, "partitions": spec.partitions, "replication": spec.rf, "configs": spec.topic_settings | {"min.insync.replicas": str(spec.min_isr)}}
                 for name in names]
 
     def beside(number: int, part) -> dict:

@@ -2,6 +2,7 @@
 
 import os
 import re
+import sys
 from pathlib import Path
 
 from ordeal.errors import OrdealError, usage
@@ -62,3 +63,13 @@ def shown(path: Path) -> str:
     except ValueError:
         return str(path)
     return relative if len(relative) < len(str(path)) else str(path)
+
+
+def install_hint(package: str) -> str:
+    """Returns the command that adds a package to Ordeal's own environment. On PyPI, the name `ordeal` is another project's."""
+    import shlex
+
+    if Path(sys.prefix, "pipx_metadata.json").exists():
+        return f"pipx inject ordeal {package}"
+    python = shlex.quote(sys.executable)
+    return f"uv pip install --python {python} {package}" if Path(sys.prefix, "uv-receipt.toml").exists() else f"{python} -m pip install {package}"

@@ -69,8 +69,7 @@ def connect(address: str | None, jobs: int) -> Iterator[Workers]:
         from distributed import Client
         from distributed.comm.addressing import resolve_address
     except ImportError as error:
-        pip = "pip install 'ordeal[cluster]'" if paths.INSTALLED else ".venv/bin/pip install distributed"
-        raise usage("--cluster needs Dask, which is not installed", pip) from error
+        raise usage("--cluster needs Dask, which is not installed", paths.install_hint("distributed")) from error
     try:
         resolve_address(address)  # the client would retry a malformed one
         client = Client(address, timeout=CONNECT_S, set_as_default=False)

@@ -190,10 +190,10 @@ def test_a_required_step_that_is_not_possible_is_refused(cluster, tmp_path):
 
 @pytest.mark.parametrize("answer, words, said", [
     (metadata({1: ("kafka..example", 9092)}), [], "advertised as kafka..example:9092"),
-    (metadata({1: ("127.0.0.1", 9092)}), [], "--rf 3: the cluster has 1 broker"),
+    (None, ["--rf", "4"], "--rf 4: the cluster has 3 brokers"),
 ])
 def test_a_cluster_that_cannot_be_tried_is_refused(cluster, tmp_path, answer, words, said):
-    cluster["answer"] = answer
+    cluster["answer"] = answer or cluster["answer"]
     done = ordeal(tmp_path / "runs", "run", "--target", "external", "--bootstrap", f"127.0.0.1:{cluster['port']}", *words)
     assert done.returncode == USAGE and said in done.stderr, done.stderr
 

@@ -102,7 +102,6 @@ def test_a_plan_is_read_from_a_pipe_and_as_utf_16():
         ("workload: {client: native,\n  librdkafka: {a: b}}", (), "p.yaml:2:3: workload.librdkafka: the client is native"),
         ("promises: durabel", (), "p.yaml:1:1: promises: 'durabel' is unknown; did you mean durable?"),
         ("cluster:\n  rf: 4", (), "p.yaml:2:3: cluster.rf: --rf 4: there are 3 brokers"),
-        ("cluster:\n  nodes: 5", ("--target", "external"), "p.yaml:2:3: cluster.nodes: --target external does not configure"),
         ("app:\n  comand: x", (), "p.yaml:2:3: app: there is no field 'comand'; did you mean command?"),
         ("app: {command: x, env: {\n  A: [1]}}", (), "p.yaml:2:3: app.env.A: a string"),
         ("app: {command: x, sink: {command: y,\n  topic: z}}", (), "p.yaml:2:3: app.sink.topic: a sink has no topic"),

@@ -1,7 +1,7 @@
 """Impairs incoming IPv4 packets without netem.
 
 A packet socket sees each packet before the firewall drops it. The impairer delivers it again over the loopback interface, late,
-twice or never. No route or queueing discipline is changed.
+twice, corrupted or never. No route or queueing discipline is changed.
 """
 
 from __future__ import annotations
@@ -33,9 +33,13 @@ class Rule:
     delay_s: float = 0.0
     jitter_s: float = 0.0
     bytes_per_s: float = 0.0
+    seed: str = ""
     affected: int = 0
     clogged: list[bytes] = field(default_factory=list)
     last_due: dict[str, float] = field(default_factory=dict)  # by source
+
+    def __post_init__(self) -> None:
+        self._random = random.Random(self.seed)
 
     @property
     def blocks(self) -> bool:
@@ -50,17 +54,20 @@ class Rule:
         ports = (int.from_bytes(packet[at : at + 2], "big") for at in (header, header + 2))
         return source in self.sources and (not self.ports or (packet[9] in CHECKSUM_AT and any(port in self.ports for port in ports)))
 
-    def apply(self, source: str, packet: bytes, due: list[float]) -> list[float]:
-        """Takes and returns the times at which copies of the packet are to be delivered."""
-        if not due or random.random() >= self.share:
+    def apply(self, source: str, packet: bytearray, due: list[float]) -> list[float]:
+        """Takes and returns the times at which copies of the packet are to be delivered. It may change the packet."""
+        if not due or self._random.random() >= self.share:
             return due
         self.affected += 1
+        if self.kind == "net.corrupt" and packet[9] in CHECKSUM_AT:  # so the receiver detects it
+            packet[-1] ^= 1
+            return due
         if self.kind == "net.duplicate":
             return [*due, due[0]]
         if self.kind == "net.reorder":
             return [at + self.delay_s for at in due]
         if self.kind == "net.delay":
-            at = max(due[0] + self.delay_s + random.uniform(0, self.jitter_s), self.last_due.get(source, 0))
+            at = max(due[0] + self.delay_s + self._random.uniform(0, self.jitter_s), self.last_due.get(source, 0))
         elif self.kind == "net.rate":
             at = max(due[0], self.last_due.get(source, 0))
             if at > due[0] + QUEUE_S:
@@ -68,7 +75,7 @@ class Rule:
             at += len(packet) / self.bytes_per_s
         else:
             if self.kind == "net.clog" and len(self.clogged) < CLOGGED_MAX:
-                self.clogged.append(packet)
+                self.clogged.append(bytes(packet))
             return []
         self.last_due[source] = at
         return [at] * len(due)
@@ -130,15 +137,18 @@ class Impairer:
     def _take(self, packet: bytes, released: bool = False) -> None:
         source, due = socket.inet_ntoa(packet[12:16]), [time.monotonic()]
         rules = [rule for rule in self._rules if rule.matches(source, packet)]
+        if not (rules or released):  # the firewall has let it through
+            return
+        content = bytearray(packet if released else with_checksum(packet))
         for rule in rules:
-            due = rule.apply(source, packet, due)
-        for at in due if rules or released else ():  # the firewall has let other packets through
-            heapq.heappush(self._queue, (at, next(self._order), packet))
+            due = rule.apply(source, content, due)
+        for at in due:
+            heapq.heappush(self._queue, (at, next(self._order), bytes(content)))
 
     def _deliver(self, now: float) -> None:
         while self._queue and self._queue[0][0] <= now:
             packet = heapq.heappop(self._queue)[2]
             try:
-                self._output.sendto(with_checksum(packet), (socket.inet_ntoa(packet[16:20]), 0))
+                self._output.sendto(packet, (socket.inet_ntoa(packet[16:20]), 0))
             except OSError:
                 continue  # a lost packet, which TCP sends again

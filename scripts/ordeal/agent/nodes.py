@@ -18,6 +18,7 @@ from . import network
 
 SIGNAL_S, COMMAND_S = 10, 300
 CLEAN_CODES = (0, 128 + signal.SIGTERM)
+KILLED = "ignored SIGTERM or did not shut down within {:g} s, and was killed"
 
 
 class Failure(Exception):
@@ -45,6 +46,12 @@ def wait_for(condition: Callable[[], object], timeout_s: float, otherwise: str) 
         time.sleep(0.02)
 
 
+def exits(pid: int, timeout_s: float) -> bool:
+    with contextlib.suppress(Failure):
+        wait_for(lambda: not thread_states(pid), timeout_s, "")
+    return not thread_states(pid)
+
+
 class Node(ABC):
     """Each method that changes something returns only when it has observed the change."""
 
@@ -64,7 +71,8 @@ class Node(ABC):
     def kill(self) -> None: ...
 
     @abstractmethod
-    def stop(self, timeout_s: float) -> None: ...
+    def stop(self, timeout_s: float) -> str:
+        """Kills the node after the timeout. Returns what was unclean about the shutdown, or an empty string."""
 
     @abstractmethod
     def start(self) -> None: ...
@@ -89,6 +97,16 @@ class Container(Node):
     def __init__(self, container: str):
         self._id = container
         self._pid = 0
+        pid = self.pid()
+        if pid and container not in proc_text(pid, "cgroup") + proc_text(pid, "mountinfo") and self._keeps_running(pid):
+            raise Failure(f"process {pid} of this machine is not the container's: the engine runs in another machine or PID namespace")
+
+    def _keeps_running(self, pid: int) -> bool:
+        """The engine notices an exit with a delay."""
+        with contextlib.suppress(Failure):
+            wait_for(lambda: self._state()["Pid"] != pid, SIGNAL_S, "")
+            return False
+        return True
 
     def _state(self) -> dict[str, Any]:
         return dict(json.loads(run(["docker", "inspect", "--format", "{{json .State}}", self._id])))
@@ -109,10 +127,11 @@ class Container(Node):
                 raise
         wait_for(lambda: not self._state()["Running"], SIGNAL_S, "the container is still running")
 
-    def stop(self, timeout_s: float) -> None:
+    def stop(self, timeout_s: float) -> str:
         run(["docker", "stop", "-t", str(round(timeout_s)), self._id], timeout_s + COMMAND_S)
-        if (code := self._state()["ExitCode"]) not in CLEAN_CODES:
-            raise Failure(f"the container did not shut down cleanly: it exited with code {code}")
+        if (code := self._state()["ExitCode"]) == 128 + signal.SIGKILL:
+            return KILLED.format(timeout_s)
+        return "" if code in CLEAN_CODES else f"exited with code {code} after SIGTERM"
 
     def start(self) -> None:
         run(["docker", "start", self._id])
@@ -163,17 +182,26 @@ class Service(Node):
 
     def kill(self) -> None:
         pid = self._signal(signal.SIGKILL)
-        if "killed" in self._commands:
-            run(self._commands["killed"])
-        wait_for(lambda: not thread_states(pid), SIGNAL_S, f"process {pid} is still running")
+        try:
+            if "killed" in self._commands:
+                run(self._commands["killed"])
+        finally:  # a process that is still exiting would look as if it needed no start
+            wait_for(lambda: not thread_states(pid), SIGNAL_S, f"process {pid} is still running")
 
-    def stop(self, timeout_s: float) -> None:
-        pid = self.pid()
+    def stop(self, timeout_s: float) -> str:
+        """No shutdown may remain pending, even after a command that failed, because nothing would start the broker after it."""
+        pid, problem = self.pid(), ""
         if "stop" in self._commands:
-            run(self._commands["stop"])
+            try:
+                run(self._commands["stop"])
+            except Failure as error:
+                problem = f"; {error}"
         else:
             self._signal(signal.SIGTERM)
-        wait_for(lambda: not thread_states(pid), timeout_s, f"process {pid} has not shut down")
+        if exits(pid, timeout_s):
+            return problem and f"shut down{problem}"
+        self.kill()
+        return KILLED.format(timeout_s) + problem
 
     def start(self) -> None:
         """The command may stay in the foreground. It outlives the agent, and a file takes its errors, so that it never blocks."""
@@ -204,6 +232,13 @@ def thread_states(pid: int) -> set[str]:
             with contextlib.suppress(FileNotFoundError, ProcessLookupError):
                 found.add(Path(f"/proc/{pid}/task/{thread}/stat").read_text(errors="replace").rpartition(")")[2].split()[0])
     return found - {"Z", "X"}
+
+
+def proc_text(pid: int, name: str) -> str:
+    try:
+        return Path(f"/proc/{pid}/{name}").read_text(errors="replace")
+    except OSError:  # the process has exited
+        return ""
 
 
 def all_pids() -> list[int]:

@@ -6,9 +6,8 @@ import contextlib
 import os
 import signal
 import threading
-from pathlib import Path
 
-from .nodes import SIGNAL_S, Failure, Node, all_pids, thread_states, wait_for
+from .nodes import KILLED, SIGNAL_S, Failure, Node, all_pids, exits, proc_text, thread_states, wait_for
 
 BACK_OFF_S = 330  # the kubelet delays a restart by up to five minutes
 POLL_S = 0.02
@@ -24,17 +23,17 @@ class PodContainer(Node):
         self._mount = f"/{uid}/containers/{container}/"  # the kubelet mounts its termination log from there
         self._started = threading.Event()
         self._holder: threading.Thread | None = None
-        if not (found := [pid for pid in all_pids() if self._mount in _read(pid, "mountinfo")]):
+        if not (found := [pid for pid in all_pids() if self._mount in proc_text(pid, "mountinfo")]):
             raise Failure(f"the agent sees no process of the container {container}")
         self._network = _network_of(found[0])
 
     def _residents(self) -> list[int]:
         """Returns the processes of the pod, the oldest first."""
-        stats = {pid: _read(pid, "stat") for pid in all_pids() if _network_of(pid) == self._network}
+        stats = {pid: proc_text(pid, "stat") for pid in all_pids() if _network_of(pid) == self._network}
         return sorted(filter(stats.get, stats), key=lambda pid: (int(stats[pid].rpartition(")")[2].split()[19]), pid))
 
     def _pids(self) -> list[int]:
-        return [pid for pid in self._residents() if self._mount in _read(pid, "mountinfo")]
+        return [pid for pid in self._residents() if self._mount in proc_text(pid, "mountinfo")]
 
     def _signal(self, pids: list[int], number: int) -> None:
         for pid in pids:
@@ -48,16 +47,23 @@ class PodContainer(Node):
         return next(iter(self._residents()), 0)
 
     def kill(self) -> None:
-        self._end(self._pids(), signal.SIGKILL, SIGNAL_S)
+        self._end(self._running())
 
-    def stop(self, timeout_s: float) -> None:
-        self._end(self._pids()[:1], signal.SIGTERM, timeout_s)
+    def stop(self, timeout_s: float) -> str:
+        pids = self._running()
+        self._signal(pids[:1], signal.SIGTERM)
+        is_clean = exits(pids[0], timeout_s)
+        self._end([] if is_clean else self._pids())
+        return "" if is_clean else KILLED.format(timeout_s)
 
-    def _end(self, pids: list[int], number: int, timeout_s: float) -> None:
-        if not pids:
+    def _running(self) -> list[int]:
+        if not (pids := self._pids()):
             raise Failure("the container is not running")
-        self._signal(pids, number)
-        wait_for(lambda: not any(map(thread_states, pids)), timeout_s, "the container is still running")
+        return pids
+
+    def _end(self, pids: list[int]) -> None:
+        self._signal(pids, signal.SIGKILL)
+        wait_for(lambda: not any(map(thread_states, pids)), SIGNAL_S, "the container is still running")
         self._started.clear()
         self._holder = threading.Thread(target=self._hold, daemon=True)
         self._holder.start()
@@ -81,13 +87,6 @@ class PodContainer(Node):
     def is_paused(self) -> bool:
         """Only the first process counts, because probes start others."""
         return thread_states(self.pid()) == {"T"}
-
-
-def _read(pid: int, name: str) -> str:
-    try:
-        return Path(f"/proc/{pid}/{name}").read_text(errors="replace")
-    except OSError:  # the process has exited
-        return ""
 
 
 def _network_of(pid: int) -> str:

@@ -13,7 +13,7 @@ import threading
 from collections.abc import Callable
 from typing import Any
 
-from . import mounts, network
+from . import mounts, network, startup
 from .firewall import Firewall
 from .impairer import Rule
 from .nodes import Container, Failure, Node, Service, run
@@ -28,7 +28,7 @@ class Agent:
 
     def __init__(self) -> None:
         self._node: Node = Service(0, {})
-        self._down = self._paused = self._ended = False
+        self._down = self._paused = self._ended = self._must_run = False
         self._firewall: Firewall | None = None
         self._rules: list[Rule] = []
         self._mounts: list[str] = []
@@ -36,6 +36,13 @@ class Agent:
 
     def adopt(self, kind: str, **arguments: Any) -> None:
         self._node = KINDS[kind](**arguments)
+
+    def check_start(self, command: str) -> bool:
+        return startup.check_start(command)
+
+    def require_running(self) -> None:
+        """Makes end() verify that the node runs."""
+        self._must_run = True
 
     def describe(self) -> dict[str, Any]:
         try:
@@ -67,22 +74,24 @@ class Agent:
     def ping(self) -> None:
         """Renews the lease, as every command does."""
 
-    def take_down(self, how: str, timeout_s: float) -> None:
+    def take_down(self, how: str, timeout_s: float) -> str:
+        """Returns what was unclean about a stop, or an empty string."""
         with self._process_lock:
             self._refuse_if_ended()
             if how == "pause":
                 self._paused = True
                 self._node.set_paused(True)
-                return
+                return ""
             self._down = True
             if how == "stop":
-                self._node.stop(timeout_s)
-            elif how == "power":
+                return self._node.stop(timeout_s)
+            if how == "power":
                 self._kill_silently()
             else:
                 self._node.kill()
             if how == "wipe":
                 self._node.wipe()
+            return ""
 
     def _kill_silently(self) -> None:
         """Only for a container, whose connections disappear with its network namespace."""
@@ -165,6 +174,8 @@ class Agent:
             while self._mounts:
                 mounts.remove(self._mounts.pop())
         self.restore()
+        if self._must_run and (not self._node.pid() or self._node.is_paused()):
+            raise Failure("the broker is not running")
 
 
 def _respond(agent: Agent, line: bytes, output: threading.Lock) -> None:

@@ -22,6 +22,7 @@ AMOUNTS = 1000  # this many consecutive inputs contain every amount once
 ANY = (0, None)  # the bounds of an input that may have any number of outputs
 ONE_OR_NONE = "(0, 1)"
 WINDOW, LAST = "window", "last"  # expectations that depend on other inputs; the collector completes their bounds
+PLACEHOLDER = re.compile(r"(?<!\$)\{(\w+)\}")
 InputRecord = tuple[bytes | None, bytes, dict[str, bytes]]  # key, value, headers
 Bounds = tuple[int, int | None]  # the minimum and maximum number of outputs of an input
 
@@ -68,7 +69,7 @@ class Fields:
 
 def fill(template: str, values: dict[str, str]) -> str:
     """Replaces each known `{name}`. Other braces, such as those of JSON and of `${shell}`, are left unchanged."""
-    return re.sub(r"(?<!\$)\{(\w+)\}", lambda found: values.get(found[1], found[0]), template)
+    return PLACEHOLDER.sub(lambda found: values.get(found[1], found[0]), template)
 
 
 def maker(source: "Source", hooks: Hooks) -> Callable[[Fields], InputRecord]:

@@ -12,6 +12,7 @@ from ordeal.app import http_sink, services
 from ordeal.app.declaration import GROUP, HTTP_SINK, SINK, App, Destination
 from ordeal.app.inputs import fill
 from ordeal.app.services import FIRST_SERVICE
+from ordeal.app.shell import fill_command
 from ordeal.credentials import JAVA, LIBRDKAFKA, Credentials
 from ordeal.errors import USAGE, OrdealError
 from ordeal.testbed.nemesis import Nemesis
@@ -116,7 +117,7 @@ class Instances:
         for name in SECRETS if self.credentials else ():
             if fill(command, {name: ""}) != command:
                 raise OrdealError(f"{{{name}}} would put the password on a command line", f"use the variable ORDEAL_{name.upper()}", USAGE)
-        return fill(command, {name: shlex.quote(value) for name, value in values.items()})
+        return fill_command(command, values)
 
     def shell(self, command: str, instance: int, other_values: dict[str, str] | None = None) -> tuple[list[str], dict[str, str]]:
         values = self.values(instance) | (other_values or {})

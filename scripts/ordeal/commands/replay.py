@@ -89,4 +89,5 @@ def load_spec(name: str) -> Spec:
     drawn = resolved.is_file() and json.loads(resolved.read_text()).get("steps")
     spec.plan_text = resolved.read_text() if drawn else (folder / "plan.yaml").read_text()
     spec.out, spec.consented = None, False
+    spec.target_options.pop("allow_shared", None)
     return spec

@@ -75,7 +75,9 @@ class Campaign:
         spec = options.resolve(self._parser.parse_args(words))
         if spec.app and not spec.app["promise"]:
             raise usage("applications can be compared only against a stated guarantee", "add --promise, such as --promise at-least-once")
-        targets.find(spec.target)(spec).make_ready(self._terminal)  # an unusable side is reported before any trial runs
+        target = targets.find(spec.target)(spec)
+        target.make_ready(self._terminal)  # an unusable side is reported before any trial runs
+        target.close()
         command = shlex.join([paths.COMMAND, "run", *words])
         return Series(side, command, lambda seed: self.directory / f"{label}-{seed}", self._arguments.property, self._terminal)
 

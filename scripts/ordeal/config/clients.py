@@ -134,7 +134,7 @@ class Python:
         if paths.INSTALLED:  # the environment is the user's, and so is the choice of the version
             if importlib.util.find_spec("confluent_kafka"):
                 return
-            raise OrdealError(f"--client python needs {name} in Ordeal's Python environment", f"pip install {name}, or: pipx inject ordeal {name}")
+            raise OrdealError(f"--client python needs {name} in Ordeal's Python environment", paths.install_hint(name))
         if sys.prefix == sys.base_prefix:  # never into the system's own Python
             raise OrdealError(f"{name} {pinned} is not installed, and this is not the project's Python environment", "start it as ./ordeal, which creates one")
         terminal.live("build", f"pip install {name}=={pinned}")

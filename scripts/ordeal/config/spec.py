@@ -62,6 +62,8 @@ class Spec:
     until_checked: list[str] | None = None  # the properties that --until-checked names
     steps: list[str] = field(default_factory=list)  # the ids of the steps that it waits for
     clock_shift_s: float = 0  # how far the faults can move a clock
+    explicit: list[str] = field(default_factory=list)  # `rf` and `min_isr`, if an option or the plan has set them
+    topic_settings: dict[str, str] = field(default_factory=dict)  # those that --like has copied
 
     @property
     def all_faults(self) -> list[str]:

@@ -14,7 +14,7 @@ from typing import Any
 from ordeal import paths
 from ordeal.errors import OrdealError
 
-MODULES = ("network", "mounts", "nodes", "pods", "impairer", "firewall", "server")  # each imports only earlier ones
+MODULES = ("network", "mounts", "nodes", "startup", "pods", "impairer", "firewall", "server")  # each imports only earlier ones
 START_S, COMMAND_S, RENEW_S, END_S = 30, 60, 1, 330
 # A shell may read ahead, so the sources are sent only after Python has reported that it runs. Nothing is written to the host's disk.
 LOADER = """
@@ -64,11 +64,15 @@ class AgentLink:
         self._write(json.dumps({"re": number, "cmd": command, "arguments": arguments}))
         return self._result(response, limit_s)
 
-    def close(self) -> str:
-        """Makes the agent heal its faults and exit. Returns why that is not certain, or an empty string."""
+    def end(self) -> None:
+        """Makes the agent heal its faults and exit."""
         assert self._child.stdin
         with contextlib.suppress(OSError):
             self._child.stdin.close()
+
+    def close(self) -> str:
+        """Ends the agent and waits for it. Returns why its node may not be restored, or an empty string."""
+        self.end()
         try:
             code = self._child.wait(END_S)
         except subprocess.TimeoutExpired:

@@ -72,6 +72,10 @@ class Injector:
         """Returns reasons against a pass that the nemesis cannot know. Called after the last heal."""
         return []
 
+    def notes(self) -> list[str]:
+        """Returns what the verdict should mention without being changed by it."""
+        return []
+
     def close(self) -> None:
         """Called however the trial ends."""
 
@@ -130,7 +134,7 @@ class Delegate:
         except OrdealError as error:
             status = "superseded" if isinstance(error, Superseded) else "missed" if isinstance(error, Missed) else "failed"
             evidence = error.message
-        if status == "failed" and (phase, fault.kind) != ("begin", "proc.restart"):  # other faults can prevent a controlled shutdown
+        if status == "failed":
             self.failures.append(f"the fault {fault.id} ({fault.kind}) failed: {evidence}")
         with contextlib.suppress(OrdealError):  # the trial notices by itself that the nemesis has exited
             self._nemesis.tell("report", id=fault.id, status=status, evidence=evidence, pids=pids)

@@ -28,9 +28,9 @@ def supports(params: dict[str, object]) -> bool:
 class MemberLinks(Injector):
     verbs = VERBS
 
-    def __init__(self, members: list[Member], broker_ports: set[int]):
+    def __init__(self, members: list[Member], broker_ports: set[int], seed: int):
         """`broker_ports` has the ports at which brokers can be reached from outside, such as published ones."""
-        self._members, self._broker_ports = members, broker_ports
+        self._members, self._broker_ports, self._seed = members, broker_ports, seed
         self._connected: set[Link] = set()
         self._active: dict[str, Fault] = {}
         self._lock = threading.Lock()
@@ -117,6 +117,7 @@ class MemberLinks(Injector):
                 times = {"delay_s": seconds_in(given.get("by", "10ms" if fault.kind == "net.reorder" else ""))}
                 times["jitter_s"] = seconds_in(given.get("jitter", ""))
                 amounts = {"share": given.get("percent", 100) / 100, "bytes_per_s": given.get("bytes_per_s", 0)}
+                amounts["seed"] = f"{self._seed} {fault.id} {receiver.host}"
                 rules.append({"id": fault.id, "kind": fault.kind, "sources": sources, "ports": ports, **times, **amounts})
         return rules
 
@@ -174,11 +175,24 @@ class MemberLinks(Injector):
             if all(affected):
                 if fault.kind in LOSSLESS:
                     self._verify_open(fault, OPEN_S + 2 * sum(seconds_in(fault.params.get(key, "")) for key in ("by", "jitter")))
+                if fault.kind == "net.delay" and fault.params.get("percent", 100) == 100:
+                    return self._verify_delayed(fault)
                 return f"{count(sum(affected), 'packet')} between the cluster's hosts affected so far"
             if time.monotonic() > deadline:
                 raise OrdealError(f"no IPv4 packet between the cluster's hosts was affected within {EFFECT_S} s")
             time.sleep(0.05)
         raise Missed("no link has a running host with such a listener at its end")
+
+    def _verify_delayed(self, fault: Fault) -> str:
+        probed, delay_s = self._probed(fault), seconds_in(fault.params.get("by", ""))
+
+        def measure(link: Link) -> None:
+            began = time.monotonic()
+            if self._is_open(link, delay_s, _listeners(fault)) and time.monotonic() - began < delay_s:
+                raise OrdealError(f"{link[0].name} reaches {link[1].name} sooner than the delay")
+
+        in_parallel(measure, probed)
+        return f"TCP handshakes take at least {delay_s * 1000:g} ms on {count(len(probed), 'link')} between the cluster's hosts"
 
     def _refusals(self, fault: Fault, members: list[Member]) -> list[bool]:
         """Connects to each affected listener of those targets from its own host, at each of its addresses."""

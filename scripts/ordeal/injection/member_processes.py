@@ -28,6 +28,8 @@ class MemberProcesses(Injector):
         self._members, self._changed, self._serves = members, changed, serves
         self._victims: dict[str, list[Member]] = {}
         self._crashes: list[str] = []
+        self._unclean: list[str] = []
+        self._lost: Member | None = None  # it did not come back, so no other member is taken down
         self._pids: dict[Member, int] = {}  # as Ordeal has left them
         self._lock, self._closed = threading.Lock(), threading.Event()
 
@@ -52,6 +54,8 @@ class MemberProcesses(Injector):
     def _claim(self, fault: Fault, needs_all: bool) -> list[Member]:
         """Reserves the targets that no other process fault affects."""
         targets = self._targets(fault)
+        if self._lost:
+            raise Missed(f"{self._lost.name} could not be restored after an earlier fault")
         with self._lock:
             victims = [member for member in targets if not member.fault]
             if not victims or (needs_all and victims != targets):
@@ -77,6 +81,9 @@ class MemberProcesses(Injector):
             return [*self._crashes, error.message]
         return self._crashes
 
+    def notes(self) -> list[str]:
+        return self._unclean
+
     def close(self) -> None:
         self._closed.set()
 
@@ -89,8 +96,9 @@ class MemberProcesses(Injector):
     def _take_down(self, member: Member, action: str, fault: Fault) -> str:
         self._note_crash(member)
         timeout_s = seconds_in(fault.params.get("timeout", "30s"))
-        member.agent.call("take_down", timeout_s + AGENT_S, how=action, timeout_s=timeout_s)
-        evidence = f"{member.host} ({member.name}): pid {member.pid} {EFFECTS[action]}"
+        if unclean := member.agent.call("take_down", timeout_s + AGENT_S, how=action, timeout_s=timeout_s):
+            self._unclean.append(f"{member.name} {unclean}")
+        evidence = f"{member.host} ({member.name}): pid {member.pid} {unclean or EFFECTS[action]}"
         if action != "pause":
             self._refresh(member)
         return evidence
@@ -101,9 +109,13 @@ class MemberProcesses(Injector):
 
     def _restore(self, member: Member) -> bool:
         """Returns whether the fault had lasted until now."""
-        lasted = bool(member.agent.call("restore", AGENT_S))
-        if member.fault != "proc.pause":
-            self.await_serving(member)
+        try:
+            lasted = bool(member.agent.call("restore", AGENT_S))
+            if member.fault != "proc.pause":
+                self.await_serving(member)
+        except OrdealError:
+            self._lost = member
+            raise
         member.fault, self._pids[member] = "", member.pid
         return lasted
 

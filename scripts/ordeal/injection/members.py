@@ -13,6 +13,7 @@ PORTS_PROBED, DISCARD_PORT = 3, 9
 class Member:
     name: str  # of the container, Compose service or host
     agent: AgentLink
+    remedy: str  # what the user must do if it is left down
     node: int = -1  # a broker's id, or an id that no broker has
     is_broker: bool = False
     pid: int = 0

@@ -14,9 +14,10 @@ from ordeal import paths
 from ordeal.errors import OrdealError
 from ordeal.injection.delegate import Injector, in_parallel
 from ordeal.injection.members import Member
+from ordeal.testbed.compose.project import Project
 from ordeal.testbed.containers import Docker
 from ordeal.testbed.nemesis import Nemesis
-from ordeal.testbed.projects import Container, Project
+from ordeal.testbed.projects import Container
 
 STOP_S = 20
 LIBRARY = "/ordeal/libordeal-clock.so"
@@ -70,7 +71,7 @@ class ProjectMachines(Injector):
         self._containers: dict[str, Container] = {}  # the new ones, by service
 
     def save_data(self) -> None:
-        """Call it before the nemesis creates its volumes. The user's own volumes and directories are only read."""
+        """Call it before the nemesis creates its volumes."""
         self._docker.run("stop", "--time", str(STOP_S), *(machine.container.id for machine in self._machines))
         for machine in self._machines:
             machine.data.mkdir(parents=True)

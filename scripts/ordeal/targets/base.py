@@ -7,6 +7,7 @@ and acts on processes and links through the nemesis. Everything that differs fro
 import json
 import os
 import secrets
+from collections.abc import Sequence
 from pathlib import Path
 
 from ordeal import layout, paths, runs
@@ -44,6 +45,8 @@ class Target:
     credentials: Credentials | None = None  # of the harness's clients; None means PLAINTEXT
     reloading_listeners: tuple[str, ...] = ()  # those that reload a changed keystore only on request
     injectors: tuple[Injector, ...] = ()  # of the faults that the nemesis delegates; known after prepare()
+    notes: Sequence[str] = ()  # what the verdict should mention about the cluster
+    unrestored: Sequence[str] = ()  # after close(): what does not run as it was found
     _restricted: Credentials | None = None
     patience = 4  # a script waits so many times as long as it says: its times are those of our broker
     benchmarked = False  # a benchmark sets this, so that the brokers get the resources that their makers recommend

@@ -47,10 +47,15 @@ def why_no_exactly_once(served: Mapping[str, Range]) -> str:
     return "the cluster lacks TxnOffsetCommit v3, which fences transactional offset commits by group generation (KIP-447)"
 
 
-def fit(spec: Spec, served: Collection[str], client_trouble: str, no_exactly_once: str = "") -> list[str]:
+def needs_of(spec: Spec) -> str:
+    return workloads.find(spec.workload).needs if spec.order in ("", "exactly-once") else "groups"
+
+
+def fit(spec: Spec, served: Collection[str], client_trouble: str, no_exactly_once: str = "", unusable: str = "") -> list[str]:
     """Reduces `spec` to what the cluster supports. Returns what is no longer tested, with the reasons.
 
     `no_exactly_once` says why transactions that commit a group's offsets are not safe, although the cluster serves their APIs.
+    `unusable` says why the workload's groups or transactions cannot be used at all.
     """
     left_out = []
 
@@ -67,8 +72,8 @@ def fit(spec: Spec, served: Collection[str], client_trouble: str, no_exactly_onc
         raise OrdealError(f"no trial can run: {why}", "./ordeal conform with the same --target shows which APIs it supports", HARNESS)
     if group_protocol.of(spec) != "classic" and (why := lacking(["ConsumerGroupHeartbeat"])):
         raise OrdealError(f"the consumer protocol cannot be tested: {why}", "--group-protocol classic", HARNESS)
-    needs = workloads.find(spec.workload).needs if spec.order in ("", "exactly-once") else "groups"
-    why = lacking(NEEDS[needs]) or (no_exactly_once if needs == "transactions" else "")
+    needs = needs_of(spec)
+    why = unusable or lacking(NEEDS[needs]) or (no_exactly_once if needs == "transactions" else "")
     if client_trouble:
         give_up("the client librdkafka", client_trouble, {"client", "librdkafka"}, "--client native, java or python")
         spec.client = "native"

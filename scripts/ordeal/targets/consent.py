@@ -5,7 +5,7 @@ import json
 import os
 import subprocess
 import sys
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 
 from ordeal import paths
 from ordeal.config.spec import Spec
@@ -30,23 +30,30 @@ def add_options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--allow-data-loss", action="store_true", default=None, help=text)
 
 
-def ask(spec: Spec, what: str, items: Iterable[str], terminal: Terminal) -> None:
+def ask(spec: Spec, what: str, items: Iterable[str], terminal: Terminal, remarks: Iterable[str] = (), shared: Sequence[str] = ()) -> None:
     """Returns only if the user agrees. Consent is not stored with the run, so a replay asks again."""
-    terminal.lines([f"  The faults will disturb {what}, and nothing else:", *(f"    {item}" for item in items)])
+    terminal.lines([f"  The faults will disturb {what}:", *(f"    {item}" for item in items), *(f"  {line}" for line in remarks)])
+    if shared:
+        terminal.lines(["  This cannot be isolated, and may affect your own containers or data:", *(f"    {item}" for item in shared)])
     if spec.target_options.get("dry_run"):
         terminal.lines([f"  Seed {spec.seed} generates these faults:", *(f"    {step}" for step in _generated_steps(spec))])
         raise DryRun
+    if shared and not spec.target_options.get("allow_shared"):
+        _prompt("Start the project although it is not isolated?", "--allow-shared")
     confirm("Inject the faults?", spec.consented)
 
 
 def confirm(question: str, given: bool) -> None:
-    if given or os.environ.get(YES):
-        return
+    if not (given or os.environ.get(YES)):
+        _prompt(question, "--yes")
+
+
+def _prompt(question: str, option: str) -> None:
     if not (sys.stdin and sys.stdin.isatty()):
-        raise usage("nothing was changed, because there is no terminal to confirm it on", "add --yes")
+        raise usage("nothing was changed, because there is no terminal to confirm it on", f"add {option}")
     print(f"  {question} [y/N] ", end="", file=sys.stderr, flush=True)
     if sys.stdin.readline().strip().lower() not in ("y", "yes"):
-        raise usage("nothing was changed, because you did not confirm it", "answer y, or add --yes")
+        raise usage("nothing was changed, because you did not confirm it", f"answer y, or add {option}")
 
 
 def _generated_steps(spec: Spec) -> list[str]:

@@ -1,6 +1,7 @@
 """An external cluster whose brokers get faults too, from one agent per container or host."""
 
 import atexit
+import functools
 import itertools
 import re
 import sys
@@ -15,7 +16,7 @@ from ordeal.injection.delegate import in_parallel
 from ordeal.injection.member_links import MemberLinks
 from ordeal.injection.member_processes import MemberProcesses
 from ordeal.injection.members import Member
-from ordeal.kafka import admin
+from ordeal.kafka import admin, survey
 from ordeal.kafka.security import LoginFailed
 from ordeal.targets.base import Target
 from ordeal.targets.external import ExternalCluster
@@ -25,7 +26,6 @@ OTHERS_MAX = 9  # the trial's network has addresses for this many members that a
 SERVES_S = 2
 PROBE_S = 2
 DESTROY_DATA = ("node.amnesia", "node.rollback", "disk.wipe", "disk.truncate", "disk.bitflip", "disk.fsync_lie")
-BROKER = 4  # the resource type of DescribeConfigs
 
 
 def unanswered(errors: list[OrdealError], message: str, hint: str) -> OrdealError:
@@ -37,7 +37,7 @@ def unanswered(errors: list[OrdealError], message: str, hint: str) -> OrdealErro
 class DisturbedCluster(ExternalCluster):
     """A subclass fills `members` in discover(), and sets the `node` of each one that is a broker."""
 
-    OPTIONS: tuple[str, ...] = ("bootstrap", "client_config", "dry_run", "allow_data_loss")
+    OPTIONS: tuple[str, ...] = ("bootstrap", "client_config", "like", "cluster_defaults", "dry_run", "allow_data_loss")
     defaults = {"plan": "mixed"}
     only_for_trials = True
     start_s = converge_s = 180
@@ -51,10 +51,6 @@ class DisturbedCluster(ExternalCluster):
     @classmethod
     def add_options(cls, p: Any) -> None:
         """ExternalCluster adds the shared options."""
-
-    def agree(self, terminal: Terminal) -> None:
-        """Asks for the user's consent. Nothing has been changed before, except by a target that has already asked."""
-        raise NotImplementedError
 
     def published_ports(self) -> set[int]:
         return set()
@@ -89,7 +85,6 @@ class DisturbedCluster(ExternalCluster):
         atexit.register(self.close)  # the trial may fail before it takes charge of the target
         try:
             super().make_ready(terminal)
-            self.agree(terminal)
         except BaseException:
             self.close()
             raise
@@ -97,33 +92,45 @@ class DisturbedCluster(ExternalCluster):
     def _add_injectors(self) -> None:
         if self.network != "own":
             raise OrdealError(f"--target {self.name} cannot be used: {self.why_no_links}", "use --target external with --during")
-        others = [member for member in self.members if not member.is_broker]
+        plan = plans.parse(self.spec.plan_text.encode(), self.spec.plan_name).fields
+        self._check_names(plan)
+        others, voters = [member for member in self.members if not member.is_broker], self._voter_ids()
+        for member in list(others) if len(others) > OTHERS_MAX else ():
+            if member not in voters and member.name not in scenarios.named_hosts(plan) and not self.is_needed(member):
+                others.remove(member)
+                self.release(member)
         if len(others) > OTHERS_MAX:
-            raise usage(f"{len(others)} of the containers or hosts are not brokers, and at most {OTHERS_MAX} are supported")
-        voters = self._voter_ids() if others else {}
+            raise usage(f"the plan and the brokers use {len(others)} other containers or hosts, and at most {OTHERS_MAX} are supported")
         free = (node for node in itertools.count(layout.FIRST_METADATA_NODE) if node not in (*self.nodes(), *voters.values()))
         for member in others:
             member.node = voters[member] if member in voters else next(free)
-        plan = plans.parse(self.spec.plan_text.encode(), self.spec.plan_name).fields
-        self._check_names(plan)
         super()._add_injectors()
         ports = {port for _, port in self.brokers.values()} | self.published_ports()
-        links = MemberLinks(self.members, ports)
+        links = MemberLinks(self.members, ports, self.spec.seed)
         if set(self.spec.faults) & set(links.verbs):
             if scenarios.names_listeners(plan):
                 in_parallel(self._read_listeners, self.members)
             links.survey()
             self._links = links
         self.processes = self.process_injector()
+        for member in self.members:
+            if member.is_broker and not self.is_disposable():
+                member.agent.call("require_running")
         self.injectors = (*self.injectors, links, self.processes)
+
+    def is_needed(self, member: Member) -> bool:
+        """Whether a broker is a client of it, as of ZooKeeper."""
+        peers = (peer for broker in self.members if broker.is_broker for peer in broker.peers)
+        return any(address in member.addresses and port in member.ports for address, port in peers)
+
+    def release(self, member: Member) -> None:
+        """Leaves out a member that no fault has affected."""
+        self.members.remove(member)
+        member.agent.close()
 
     def _voter_ids(self) -> dict[Member, int]:
         """Dedicated controllers keep their node ids, so that the role `controller` selects one of them."""
-        node = min(self.brokers)
-        try:
-            listed = self.settings_of(node, self.brokers[node]).get("controller.quorum.voters", "")
-        except OrdealError:  # not every broker serves DescribeConfigs, and the role is then empty
-            return {}
+        listed = self.survey.defaults.get("controller.quorum.voters", "")
         voters = ((int(number), self.owners(host)) for number, host in re.findall(r"(\d{1,5})@\[?([^,\]]+)\]?:\d+", listed))
         return {found[0]: number for number, found in voters if len(found) == 1 and number not in self.brokers}
 
@@ -136,9 +143,7 @@ class DisturbedCluster(ExternalCluster):
         return MemberProcesses(self.members, self.process_verbs(), self.member_changed, self.serves)
 
     def settings_of(self, node: int, at: admin.Endpoint) -> dict[str, str]:
-        request = {"Resources": [{"ResourceType": BROKER, "ResourceName": str(node), "ConfigurationKeys": None}]}
-        (result,) = admin.call(at, "DescribeConfigs", 1, request, dial=self.dial)["Results"]
-        return {row["Name"]: row["Value"] or "" for row in result["Configs"]}
+        return survey.broker_settings(functools.partial(admin.call, at, dial=self.dial), node)
 
     def _read_listeners(self, member: Member) -> None:
         """A member that is not a broker may be ZooKeeper or a controller, so all its ports count as `control`."""
@@ -199,5 +204,9 @@ class DisturbedCluster(ExternalCluster):
     def close(self) -> None:
         atexit.unregister(self.close)
         members, self.members = self.members, []
-        for problem in filter(None, in_parallel(lambda member: member.agent.close(), members)):
-            print(f"ordeal: check that this node is running: {problem}", file=sys.stderr)
+        for member in members:  # without threads, which cannot start while the interpreter exits
+            member.agent.end()
+        problems = [f"{problem}; {member.remedy}" for member in members if (problem := member.agent.close())]
+        if problems and not self.is_disposable():
+            self.unrestored = [f"the cluster was not restored: {problem}" for problem in problems]
+            print("\nACTION NEEDED: the cluster may not be running as it was found.", *problems, sep="\n  ", end="\n\n", file=sys.stderr)

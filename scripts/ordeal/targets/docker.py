@@ -1,5 +1,6 @@
 """`--target docker`: any Kafka-protocol brokers in a user's containers, which run already or come from a Compose file."""
 
+import argparse
 import os
 import shlex
 import subprocess
@@ -10,6 +11,7 @@ from collections.abc import Collection
 from pathlib import Path
 from typing import Any
 
+from ordeal import paths
 from ordeal.agent import network
 from ordeal.errors import OrdealError, usage
 from ordeal.injection import member_machines, project_machines, routes
@@ -22,22 +24,37 @@ from ordeal.targets import consent
 from ordeal.targets.disturbed import DisturbedCluster, unanswered
 from ordeal.terminal import Terminal, count, seconds
 from ordeal.testbed import projects
+from ordeal.testbed.compose.project import Project
 from ordeal.testbed.containers import Docker
 from ordeal.testbed.projects import Container
 
 SETTLE_S, START_S = 15, 240
 LOG_LINES, RESTARTS_MAX = 15, 6
+OF_A_PROJECT = ("compose_profile", "allow_shared", "broker_data")
+THIS_MACHINE = ("host.docker.internal", "gateway.docker.internal", "kubernetes.docker.internal", "host.containers.internal")
+
+
+class _OneOrMore(argparse.Action):
+    """Stores one value as a string, which is what trial.json has for a single file, and several as a list."""
+
+    def __call__(self, parser: object, namespace: argparse.Namespace, values: Any, option_string: str | None = None) -> None:
+        earlier = getattr(namespace, self.dest)
+        setattr(namespace, self.dest, [*_listed(earlier), values] if earlier else values)
+
+
+def _listed(value: str | list[str]) -> list[str]:
+    return [value] if isinstance(value, str) else value
 
 
 class DockerCluster(DisturbedCluster):
     name = "docker"
     title = "a cluster in Docker"
-    OPTIONS = (*DisturbedCluster.OPTIONS, "compose", "containers")
+    OPTIONS = (*DisturbedCluster.OPTIONS, "compose", "containers", *OF_A_PROJECT)
 
     def __init__(self, spec: Any):
         super().__init__(spec)
         self._docker = Docker()
-        self._project: projects.Project | None = None  # once it has been started
+        self._project: Project | None = None  # once it has been started
         self._containers: dict[Member, Container] = {}
         self._service: str = (spec.app or {}).get("service", "")
         self._application: Container | None = None  # of that service; it never runs
@@ -47,7 +64,13 @@ class DockerCluster(DisturbedCluster):
 
     @classmethod
     def add_options(cls, p: Any) -> None:
-        p.add_argument("--compose", metavar="FILE", type=os.path.abspath, help="with --target docker: a Compose file to start and remove")
+        text = "with --target docker: a Compose file, of which an isolated copy is started and removed; can be repeated"
+        p.add_argument("--compose", metavar="FILE", type=os.path.abspath, action=_OneOrMore, help=text)
+        p.add_argument("--compose-profile", metavar="NAME", action="append", help="with --compose: a profile to enable; can be repeated")
+        text = "with --compose: start the project even if parts of it cannot be isolated from this machine"
+        p.add_argument("--allow-shared", action="store_true", default=None, help=text)
+        text = "with --compose: the brokers' data directory in their containers, for disk faults (default: log.dirs, or their only volume)"
+        p.add_argument("--broker-data", metavar="DIR", help=text)
         text = "with --target docker: running containers, separated by commas; each is a name, project=NAME or label=KEY=VALUE"
         p.add_argument("--containers", metavar="LIST", help=text)
 
@@ -62,10 +85,18 @@ class DockerCluster(DisturbedCluster):
         given = self.spec.target_options
         if ("compose" in given) == ("containers" in given):
             raise usage("--target docker needs either --compose FILE or --containers LIST")
+        for option in OF_A_PROJECT:
+            if option in given and "compose" not in given:
+                raise usage(f"--{option.replace('_', '-')} needs --compose")
         self.check_data_loss()
         self._docker = projects.local_engine()
+        if "Docker Desktop" in self._docker.run("info", "--format", "{{.OperatingSystem}}").stdout:
+            hint = "use Docker Engine, or --target external with --during"
+            raise OrdealError("Docker Desktop runs containers in a virtual machine, where Ordeal cannot reach their processes", hint)
+        if left := projects.abandoned_projects(self._docker):
+            terminal.line(f"  A killed trial has left {', '.join(left)}; remove that with: {paths.COMMAND} clean")
         if "compose" in given:
-            brokers = self._start_project(projects.Project(self._docker, given["compose"]), terminal)
+            brokers = self._start_project(Project(self._docker, _listed(given["compose"]), given.get("compose_profile", ())), terminal)
         else:
             self._adopt(projects.select(self._docker, given["containers"]))
             brokers = self._list_brokers(strict=True)
@@ -75,11 +106,12 @@ class DockerCluster(DisturbedCluster):
         self._check_containers()
         return brokers
 
-    def _start_project(self, project: projects.Project, terminal: Terminal) -> dict[int, admin.Endpoint]:
-        services = project.services()
+    def _start_project(self, project: Project, terminal: Terminal) -> dict[int, admin.Endpoint]:
+        services = sorted(project.model["services"])
         if self._service and self._service not in services:
             raise usage(f"the Compose file has no service {self._service}", f"use one of: {', '.join(services)}")
-        consent.ask(self.spec, "new containers of these services", services, terminal)
+        what = f"new containers of these services on {projects.endpoint(self._docker)}"
+        consent.ask(self.spec, what, services, terminal, project.description(), project.shared)
         began, self._project = time.monotonic(), project
         terminal.live("compose", "starting the project")
         project.start(without=self._service)
@@ -92,7 +124,7 @@ class DockerCluster(DisturbedCluster):
         )
         return brokers
 
-    def _await_brokers(self, project: projects.Project, terminal: Terminal) -> dict[int, admin.Endpoint]:
+    def _await_brokers(self, project: Project, terminal: Terminal) -> dict[int, admin.Endpoint]:
         """Other containers of the brokers' image may be slow brokers, controllers or tools, so the list must be stable for a while."""
         began = changed = time.monotonic()
         brokers: dict[int, admin.Endpoint] = {}
@@ -133,13 +165,12 @@ class DockerCluster(DisturbedCluster):
         for container in containers:
             if not (member := known.pop(container.id, None)):
                 name = container.service if services[container.service] == 1 else container.name
-                member = Member(name, AgentLink(name, ["sh"], shlex.quote(sys.executable) + " -I"))
+                member = Member(name, AgentLink(name, ["sh"], shlex.quote(sys.executable) + " -I"), f"run: docker restart {container.name}")
                 self.members.append(member)
                 member.agent.call("adopt", kind="container", container=container.id)
             self._containers[member] = container
         for member in known.values():
-            self.members.remove(member)
-            member.agent.close()
+            self.release(member)
         in_parallel(Member.refresh, self.members)
 
     def _list_brokers(self, strict: bool) -> dict[int, admin.Endpoint]:
@@ -185,21 +216,29 @@ class DockerCluster(DisturbedCluster):
     def owners(self, host: str) -> list[Member]:
         return [m for m, container in self._containers.items() if host.lower() in container.dns_names or host in m.addresses]
 
-    def _by_published_port(self, at: admin.Endpoint) -> list[Member]:
+    def _published(self, at: admin.Endpoint) -> list[tuple[Member, admin.Endpoint]]:
+        """Returns the containers that publish this address of this machine, and where they really publish it."""
         own = network.addresses(os.getpid())
-        if not any(address in own or network.is_loopback(address) for address, _ in routes.resolve(at)):
+        if at[0] not in THIS_MACHINE and not any(address in own or network.is_loopback(address) for address, _ in routes.resolve(at)):
             return []
-        return [member for member, container in self._containers.items() if any(port == at[1] for _, port in container.published)]
+        port = self._project.published_as(*at) if self._project else at[1]
+        return [(member, found) for member, container in self._containers.items() for found in container.published if found[1] == port]
 
     def _advertisers(self, at: admin.Endpoint) -> list[Member]:
-        return self.owners(at[0]) or self._by_published_port(at)
+        return self.owners(at[0]) or list(dict(self._published(at)))
 
     def locate(self, at: admin.Endpoint) -> list[admin.Endpoint]:
-        """This machine cannot resolve Docker's names. A container that is down has no address."""
+        """A container that is down has no address. Any address outside a project may belong to the user's own stack."""
         if named := self.owners(at[0]):
             return [(address, at[1]) for address in named[0].addresses]
-        published = [found for member in self._by_published_port(at) for found in self._containers[member].published]
-        return [found for found in published if found[1] == at[1]] or routes.resolve(at)
+        return [found for _, found in self._published(at)] or ([] if self._project else routes.resolve(at))
+
+    def is_needed(self, member: Member) -> bool:
+        return super().is_needed(member) or any(self._is_used((member.name, port)) for port in member.ports)
+
+    def release(self, member: Member) -> None:
+        super().release(member)
+        self._containers.pop(member, None)
 
     def published_ports(self) -> set[int]:
         return {port for member, container in self._containers.items() if member.is_broker for _, port in container.published}
@@ -217,7 +256,7 @@ class DockerCluster(DisturbedCluster):
         if self._project:
             terminal.lines(f"    {line}" for line in self.listing())
         else:
-            consent.ask(self.spec, "these containers", self.listing(), terminal)
+            consent.ask(self.spec, f"these containers on {projects.endpoint(self._docker)}", self.listing(), terminal)
 
     def is_disposable(self) -> bool:
         return self._project is not None
@@ -246,12 +285,24 @@ class DockerCluster(DisturbedCluster):
         if member.name != container.service:
             raise usage(f"the service {container.service} has several containers, but disk and clock faults need one service per broker")
         if self._needs(member_machines.OF_DISKS):
-            directories = project_machines.data_directories(self.settings_of(member.node, self.brokers[member.node]), member.pid)
-            if not directories:
-                raise usage(f"{member.name} does not report log.dirs, which disk faults need", "use a plan without them")
+            directories = self._data_directories(member)
         clock = self.folder(run, member.node) / "clock" if self._needs(member_machines.OF_CLOCKS) else None
         preload = project_machines.preloaded(container, member.agent.call("server_pids"))
         return project_machines.Machine(member, container, directories, self.data(run, member.node), clock, preload)
+
+    def _data_directories(self, member: Member) -> list[str]:
+        given = self.spec.target_options.get("broker_data")
+        settings = (
+            {"log.dirs": given} if given else self.settings_of(member.node, self.brokers[member.node]) if self.survey.defaults else {}
+        )
+        if directories := project_machines.data_directories(settings, member.pid):
+            return directories
+        volumes = [mount["Destination"] for mount in self._containers[member].fields["Mounts"] if mount["RW"]]
+        opened = [Path(os.path.realpath(link)) for pid in member.agent.call("server_pids") for link in Path(f"/proc/{pid}/fd").iterdir()]
+        if len(volumes) != 1 or not any(file.is_relative_to(volumes[0]) for file in opened):
+            raise usage(f"{member.name} does not report log.dirs, which disk faults need", "name the directory with --broker-data")
+        self.notes.append(f"the brokers do not report log.dirs, so disk faults act on their volume {volumes[0]}")
+        return volumes
 
     def _follow(self, member: Member, container: Container) -> None:
         assert self.processes

@@ -8,6 +8,7 @@ in the caller's own network and can only be paused. A step of the plan that need
 `required` is refused, and so is a plan that has nothing left but wants faults.
 """
 
+import functools
 import json
 import re
 import socket
@@ -22,8 +23,10 @@ from ordeal.injection.delegate import Fault, Injector, Missed
 from ordeal.kafka import schema
 from ordeal.kafka.admin import address_text, call, discover_brokers, endpoints
 from ordeal.kafka.connection import offered_apis
-from ordeal.targets import capabilities
+from ordeal.kafka.survey import Survey
+from ordeal.targets import capabilities, replication
 from ordeal.targets.base import Target, no_mutations
+from ordeal.targets.probe import Probe
 from ordeal.terminal import Terminal, count
 
 ANSWER_S = 10
@@ -47,16 +50,18 @@ class OnlyInstances(Injector):
 class ExternalCluster(Target):
     name = "external"
     title = "an external cluster"
-    OPTIONS: tuple[str, ...] = ("bootstrap", "client_config", "during")
+    OPTIONS: tuple[str, ...] = ("bootstrap", "client_config", "like", "cluster_defaults", "during")
     defaults = {"plan": "clients"}
     controlled = False
     quorum = False  # Kafka tells who the controller is on its client port too; others need not
     traces = False
     connect_s = 60
+    survey: Survey  # after make_ready()
 
     def __init__(self, spec):
         super().__init__(spec)
         self.brokers: dict[int, tuple[str, int]] = {}
+        self.notes: list[str] = []
         self.left_out: list[str] = []  # for not_covered()
         self.routes: routes.Routes | None = None
         self.why_no_links = ""  # why clients run in the caller's network, and their links cannot be cut
@@ -78,6 +83,10 @@ class ExternalCluster(Target):
         no_mutations(self.spec, "an external cluster")
         if self.spec.settings:
             raise usage(f"--set {next(iter(self.spec.settings))}: Ordeal cannot configure the brokers of an external cluster")
+        own = plans.parse(self.spec.plan_text.encode(), self.spec.plan_name).fields.get("cluster", {})
+        if unused := [*(key for key in ("nodes", "durability") if key in own), *own.get("config", ())]:
+            self.notes.append(f"the cluster keeps its own settings, so these of the plan do not apply: {', '.join(unused)}")
+            terminal.line(f"  {self.notes[-1]}")
         self.credentials = credentials.of_client_config(self.spec.target_options.get("client_config"))
         self.spec.security = self.credentials.client.protocol.lower()
         self.why_no_links = why_no_links()
@@ -89,14 +98,26 @@ class ExternalCluster(Target):
         for node, at in self.brokers.items():
             if not self.locate(at):
                 raise usage(f"broker {node} is advertised as {self.address(node)}, which this machine cannot resolve", "add that name to /etc/hosts")
-        if self.spec.rf > len(self.brokers):
-            raise usage(f"--rf {self.spec.rf}: the cluster has {count(len(self.brokers), 'broker')}", f"--rf {len(self.brokers)} --min-isr 1")
-        self._fit(terminal)
+        first = min(self.brokers)
+        apis, request = served(self.brokers[first], self.dial), functools.partial(call, self.brokers[first], timeout_s=ANSWER_S, dial=self.dial)
+        self._fit(terminal, apis, self._librdkafka_trouble())
+        self.survey = Survey(request, first, "DescribeConfigs" in apis)
+        self.notes += replication.choose(self.spec, len(self.brokers), self.survey, request) + replication.differences(self.spec, self.survey)
+        self.left_out += [f"the weaker settings of the topic {name}: {text}" for name, text in replication.weaker_topics(self.spec, self.survey).items()]
         self.spec.nodes = len(self.brokers)
         self.spec.topic = f"ordeal-{self.spec.seed}-{time.strftime('%Y%m%dT%H%M%S')}"  # what is there already is not ours to write to
         self._add_injectors()
         if self.spec.app:
             self._check_for_app()
+        self.agree(terminal)
+        probe = Probe(self.spec, self.survey, request)
+        probe.check_topics()
+        if why := probe.why_unusable(capabilities.needs_of(self.spec)):
+            self._fit(terminal, apis, "", why)
+            self.notes.append(f"groups and transactions were not tested: {why}")
+
+    def agree(self, terminal: Terminal) -> None:
+        """Asks for consent to faults of brokers. Nothing has been changed before, except by a target that has already asked."""
 
     def discover(self, terminal: Terminal) -> dict[int, tuple[str, int]]:
         """Returns the advertised address of each broker."""
@@ -154,11 +175,12 @@ class ExternalCluster(Target):
         if others and not self.is_disposable():
             raise usage(f"an application is tested only on a cluster without other topics, but this one has {others[0]}", "use an empty cluster")
 
-    def _fit(self, terminal: Terminal) -> None:
+    def _librdkafka_trouble(self) -> str:
         probed = self.spec.client == "librdkafka" and all(set(self.locate(at)) <= set(routes.resolve(at)) for at in self.brokers.values())
-        trouble = capabilities.librdkafka_trouble(self.bootstrap(), self.spec.librdkafka, self.client_environment()) if probed else ""
-        apis = served(self.brokers[min(self.brokers)], self.dial)
-        for words in capabilities.fit(self.spec, apis, trouble, capabilities.why_no_exactly_once(apis)):
+        return capabilities.librdkafka_trouble(self.bootstrap(), self.spec.librdkafka, self.client_environment()) if probed else ""
+
+    def _fit(self, terminal: Terminal, apis: dict, trouble: str, unusable: str = "") -> None:
+        for words in capabilities.fit(self.spec, apis, trouble, capabilities.why_no_exactly_once(apis), unusable):
             self.left_out.append(words)
             terminal.line(f"  not tested: {words}")
 

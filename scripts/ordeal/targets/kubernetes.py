@@ -1,5 +1,6 @@
 """`--target kubernetes`: any Kafka-protocol brokers in pods that are chosen by label."""
 
+import functools
 import re
 import secrets
 import sys
@@ -37,6 +38,7 @@ class KubernetesCluster(DisturbedCluster):
         text = "with --target kubernetes: an image with python3, nftables and iproute2, for the privileged pods that inject the faults"
         p.add_argument("--agent-image", metavar="IMAGE", help=text)
 
+    @functools.cached_property
     def _kubectl(self) -> Kubectl:
         return Kubectl(self.spec.target_options.get("namespace", ""))
 
@@ -44,9 +46,12 @@ class KubernetesCluster(DisturbedCluster):
         given = self.spec.target_options
         if not given.get("pods") or not given.get("agent_image"):
             raise usage("--target kubernetes needs --pods LABELS and --agent-image IMAGE", "see docs/reference/targets.md")
-        pods = self._kubectl().select(given["pods"])
+        pods = self._kubectl.select(given["pods"])
         listing = [f"{pod.fields['metadata']['namespace']}/{pod.name} (container {pod.container['name']})" for pod in pods]
-        consent.ask(self.spec, "these pods, through a privileged pod beside each", listing, terminal)
+        if left := self._kubectl.agents():
+            terminal.line(f"  Another trial's agents exist; if it was killed, remove them with: {self._kubectl.line('delete', *left)}")
+        where = f"in the namespace {pods[0].fields['metadata']['namespace']} of the context {self._kubectl.context or '(none)'}"
+        consent.ask(self.spec, f"these pods {where}, through a privileged pod beside each", listing, terminal)
         terminal.live("agents", "starting their pods")
         self._pods = dict(zip(in_parallel(self._connect, pods), pods, strict=True))
         own = [(member.name, port) for member in self.members for port in member.ports]
@@ -62,12 +67,20 @@ class KubernetesCluster(DisturbedCluster):
     def _connect(self, pod: Pod) -> Member:
         name = f"ordeal-agent-{secrets.token_hex(4)}"
         self._agents.append(name)
-        shell = self._kubectl().agent_shell(name, pod, self.spec.target_options["agent_image"])
-        member = Member(pod.name, AgentLink(pod.name, shell, "python3", AGENT_START_S))
+        shell = self._kubectl.agent_shell(name, pod, self.spec.target_options["agent_image"])
+        member = Member(
+            pod.name,
+            AgentLink(pod.name, shell, "python3", AGENT_START_S),
+            f"inspect it with: {self._kubectl.line('describe', 'pod', pod.name)}",
+        )
         self.members.append(member)
         member.agent.call("adopt", kind="pod", uid=pod.fields["metadata"]["uid"], container=pod.container["name"])
         member.refresh()
         return member
+
+    def release(self, member: Member) -> None:
+        super().release(member)
+        del self._pods[member]
 
     def owners(self, host: str) -> list[Member]:
         return [member for member, pod in self._pods.items() if host in member.addresses or pod.has_name(host)]
@@ -94,7 +107,7 @@ class KubernetesCluster(DisturbedCluster):
         agents, self._agents = self._agents, []
         try:
             if agents:
-                self._kubectl().remove_agents(agents)
+                self._kubectl.remove_agents(agents)
         except OrdealError as error:
             print(f"ordeal: the pods {', '.join(agents)} may remain: {error.message}", file=sys.stderr)
 

@@ -22,6 +22,10 @@ class SshCluster(DisturbedCluster):
     title = "a cluster on remote hosts"
     OPTIONS = (*DisturbedCluster.OPTIONS, "inventory")
 
+    def __init__(self, spec: Any):
+        super().__init__(spec)
+        self._unproven: list[str] = []  # the hosts whose start command could not be tried
+
     @classmethod
     def add_options(cls, p: Any) -> None:
         text = "with --target ssh: the hosts, and the commands that start their brokers"
@@ -42,13 +46,17 @@ class SshCluster(DisturbedCluster):
             raise usage(f"plan {self.spec.plan_name}: {WIPE} needs a `wipe` command for {lacking[0]}", inventory.HELP)
 
         def connect(host: inventory.Host) -> Member:
-            member = Member(host.name, AgentLink(host.name, host.shell, host.python))
+            member = Member(host.name, AgentLink(host.name, host.shell, host.python), f"start its broker with: {host.commands['start']}")
             self.members.append(member)
             member.agent.call("adopt", kind="service", port=host.port, commands=host.commands)
             member.refresh()
             if not member.pid:
                 hint = "start the broker, set its `port` in the inventory, or run the agent as root with `python: sudo -n python3`"
                 raise OrdealError(f"{host.name}: the agent sees no process that listens on port {host.port}", hint)
+            if set(self.spec.faults) & {"proc.kill", "proc.restart", WIPE} and not member.agent.call(
+                "check_start", command=host.commands["start"]
+            ):
+                self._unproven.append(host.name)
             return member
 
         members = dict(zip(in_parallel(connect, hosts), hosts, strict=True))
@@ -72,7 +80,8 @@ class SshCluster(DisturbedCluster):
                 )
 
     def agree(self, terminal: Terminal) -> None:
-        consent.ask(self.spec, "these hosts", self.listing(), terminal)
+        remark = f"The start command cannot be tried while the broker runs on {', '.join(sorted(self._unproven))}; a `unit` can."
+        consent.ask(self.spec, "these hosts", self.listing(), terminal, [remark] if self._unproven else [])
 
 
 TARGET = SshCluster

@@ -1,6 +1,7 @@
 """Finds a user's Kubernetes pods through kubectl, and describes the pods of their agents."""
 
 import json
+import shlex
 import shutil
 import subprocess
 from dataclasses import dataclass
@@ -40,6 +41,14 @@ class Kubectl:
         if not shutil.which("kubectl"):
             raise OrdealError("--target kubernetes needs kubectl, which is not installed", "install it, and select the cluster's context")
         self._command = ["kubectl", *(["--namespace", namespace] if namespace else [])]
+        self.context = self.run("config", "view", "--output=jsonpath={.current-context}").strip()  # empty inside a pod
+        self._command += ["--context", self.context] if self.context else []  # the user may switch to another during the trial
+
+    def line(self, *arguments: str) -> str:
+        return shlex.join([*self._command, *arguments])
+
+    def agents(self) -> list[str]:
+        return self.run("get", "pods", f"--selector={AGENT_LABEL}", "--output=name").split()
 
     def run(self, *arguments: str) -> str:
         try:

@@ -1,20 +1,25 @@
-"""Finds a user's containers, and starts and removes their Compose projects."""
+"""Finds a user's containers, and removes the Compose projects of trials."""
 
 import json
-import os
 import re
+import shlex
 import shutil
-import subprocess
+import sys
 from collections.abc import Iterable
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from ordeal.errors import HARNESS, USAGE, OrdealError, usage
-from ordeal.testbed.containers import BUILD_S, ENGINE, PACKAGES, Docker, mount_option, owner
+from ordeal import paths
+from ordeal.errors import HARNESS, OrdealError, usage
+from ordeal.testbed.containers import ENGINE, PACKAGES, Docker, mount_option, owner
 
 PROJECT, SERVICE = "com.docker.compose.project", "com.docker.compose.service"
 OURS = re.compile(r"ordeal-((\d+)-\d+)")  # the name of a project, with its owner
+
+
+def endpoint(docker: Docker) -> str:
+    return docker.run("context", "inspect", "--format", "{{.Endpoints.docker.Host}}").stdout.strip()
 
 
 def local_engine() -> Docker:
@@ -24,7 +29,7 @@ def local_engine() -> Docker:
     done = docker.run("version", "--format", "{{.Server.Version}}", check=False)
     if done.returncode != 0:
         raise OrdealError("the Docker engine does not respond", ENGINE, HARNESS, done.stderr.strip())
-    if not docker.run("context", "inspect", "--format", "{{.Endpoints.docker.Host}}").stdout.startswith("unix://"):
+    if not endpoint(docker).startswith("unix://"):
         raise OrdealError("the Docker engine is not on this machine", "unset DOCKER_HOST, or use --target ssh")
     return docker
 
@@ -121,59 +126,24 @@ def select(docker: Docker, selectors: str) -> list[Container]:
     return inspect(docker, ids)
 
 
-class Project:
-    """A Compose file under a project name of this process, so that it shares no container or volume with the user's own project."""
-
-    def __init__(self, docker: Docker, file: str):
-        self._docker, self._file = docker, file
-        self.name = f"ordeal-{owner(os.getpid())}"
-        if not os.path.isfile(file):
-            raise usage(f"--compose {file}: there is no such file")
-        if docker.run("compose", "version", check=False).returncode == 0:
-            self._compose = [docker.program, "compose"]
-        elif program := shutil.which("docker-compose"):
-            self._compose = [program]
-        else:
-            raise OrdealError("--compose needs Docker Compose, which is not installed", "apt-get install -y docker-compose")
-
-    def _run(self, code: int, problem: str, *arguments: str) -> str:
-        command = [*self._compose, "--project-name", self.name, "--file", self._file, *arguments]
-        try:
-            done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, errors="replace", timeout=BUILD_S)
-        except subprocess.TimeoutExpired as error:
-            raise OrdealError(f"Docker Compose did not finish within {BUILD_S} s") from error
-        if done.returncode != 0:
-            raise OrdealError(f"--compose {self._file}: {problem}", "fix the error shown above", code, done.stderr.strip()[-2000:])
-        return done.stdout
-
-    def services(self) -> list[str]:
-        return sorted(self._run(USAGE, "the file is not valid", "config", "--services").split())
-
-    def start(self, without: str = "") -> None:
-        self._run(HARNESS, "the project did not start", "up", "--detach", *(["--scale", f"{without}=0"] if without else []))
-
-    def create(self, service: str) -> Container:
-        """Returns a container of the service that has never run."""
-        self._run(HARNESS, f"the service {service} could not be created", "up", "--no-start", "--no-deps", service)
-        return next(container for container in self.containers() if container.service == service)
-
-    def recreate(self, changes: dict[str, Any], file: Path) -> None:
-        """Starts new containers of the services in `changes`, which is written to `file` and merged into the user's."""
-        file.write_text(json.dumps({"services": changes}, indent=2).replace("$", "$$") + "\n")
-        self._run(HARNESS, "the brokers did not restart", "--file", str(file), "up", "--detach", "--no-deps", *changes)
-
-    def containers(self) -> list[Container]:
-        return inspect(self._docker, labelled(self._docker, f"{PROJECT}={self.name}", "--all"))
+def directory_of(project: str) -> Path:
+    """It has the project's resolved file and the copies of its mounts."""
+    return paths.cache_dir().resolve() / "projects" / project
 
 
 def remove_project(docker: Docker, name: str) -> None:
-    """External volumes and networks do not have the project's label, so they stay. So do images that have a name."""
+    """Removes only what has the project's label or name."""
     label = f"{PROJECT}={name}"
     if containers := labelled(docker, label, "--all"):
         docker.run("rm", "--force", "--volumes", *containers)
     for kind, *only in (("network",), ("volume",), ("image", "--filter", "dangling=true")):
         if found := docker.run(kind, "ls", "--quiet", "--filter", f"label={label}", *only).stdout.split():
             docker.run(kind, "rm", *found)
+    if built := docker.run("image", "ls", "--format", "{{.Repository}}:{{.Tag}}", name).stdout.split():
+        docker.run("image", "rm", "--no-prune", *built)
+    shutil.rmtree(directory := directory_of(name), ignore_errors=True)
+    if directory.exists():
+        print(f"ordeal: containers left files of another user; remove them with: sudo rm -r {shlex.quote(str(directory))}", file=sys.stderr)
 
 
 def abandoned_projects(docker: Docker) -> list[str]:
@@ -182,4 +152,5 @@ def abandoned_projects(docker: Docker) -> list[str]:
     names = {
         name for command in (("ps", "--all"), ("network", "ls"), ("volume", "ls")) for name in docker.run(*command, *options).stdout.split()
     }
+    names |= {path.name for path in directory_of("").glob("*")}
     return sorted(name for name in names if (found := OURS.fullmatch(name)) and owner(int(found[2])) != found[1])

@@ -49,10 +49,14 @@ class Monitor:
         self._delegate = Delegate(self._nemesis, self._target.injectors)
         self._nemesis.on_event = self._delegate.on_event
 
+    @property
+    def failed_faults(self) -> list[str]:
+        assert self._delegate
+        return self._delegate.failures
+
     def unmet(self) -> list[str]:
         """Returns the reasons against a pass that the delegated faults have given."""
-        assert self._delegate
-        return [*self._delegate.failures, *(reason for injector in self._target.injectors for reason in injector.unmet())]
+        return [*self.failed_faults, *(reason for injector in self._target.injectors for reason in injector.unmet())]
 
     def close(self) -> None:
         if self._nemesis:

@@ -34,6 +34,9 @@ def add_trial_options(p) -> None:
     targets.add_options(p, for_trials=True)
     p.add_argument("--during", metavar="COMMAND", help="with --target external: run this shell command as the fault, such as a rolling update; the "
                         "trial lasts until it has exited")
+    own = p.add_mutually_exclusive_group()
+    own.add_argument("--like", metavar="TOPIC", help="on your own cluster: test with the replication factor and the settings of this topic")
+    own.add_argument("--cluster-defaults", action="store_true", default=None, help="on your own cluster: test with its default replication factor and min.insync.replicas")
     consent.add_options(p)
     p.add_argument("--upgrade-to", metavar="BUILD", help="the build that the fault node.upgrade switches a broker to, which may be older: a Kafka version or "
                         "directory, or a binary of Ordeal's broker (default plan: upgrade)")
@@ -115,12 +118,12 @@ def resolve(arguments) -> Spec:
         raise usage(f"only the log workload can run alongside an application, not {work.name}", "leave out --workload")
     chosen = DEFAULTS | targets.find(target).defaults | {k: v for k, v in work.defaults.items() if k in DEFAULTS and k != "workers"}
     chosen |= {PLAN_WORKLOAD[k]: v for k, v in workload.items() if k in PLAN_WORKLOAD}
-    chosen |= {PLAN_CLUSTER[k]: v for k, v in cluster.items() if k in PLAN_CLUSTER}
+    chosen |= {PLAN_CLUSTER[k]: v for k, v in cluster.items() if k in PLAN_CLUSTER and (targets.find(target).controlled or k not in ("nodes", "durability"))}
     chosen |= {k: v for k, v in vars(arguments).items() if k in DEFAULTS and v is not None and not (app and k == "rate")}
     time_s = source.time_s if source.time_s is not None and arguments.time is None else seconds_of(str(chosen["time"]))
     seed = arguments.seed if arguments.seed is not None else plan.get("seed")
     # Brokers that run already keep their settings.
-    settings = (dict(workloads.TRANSACTIONS if app else work.brokers) | group_protocol.broker_settings(workload) if targets.find(target).controlled else {}) | cluster.get("config", {})
+    settings = dict(workloads.TRANSACTIONS if app else work.brokers) | group_protocol.broker_settings(workload) | cluster.get("config", {}) if targets.find(target).controlled else {}
     confinement.check_broker_settings(settings, f"plan {plan_name}")
     settings |= dict(map(setting, arguments.settings))
     nodes, acks = int(chosen["nodes"]), str(chosen["acks"])
@@ -143,6 +146,9 @@ def resolve(arguments) -> Spec:
         target=target, target_options=targets.options_of(target, arguments), mutations=list(arguments.mutate), settings=settings,
         workload_extra={k: v for k, v in workload.items() if k not in PLAN_WORKLOAD},
         keep=arguments.keep, fail_fast=arguments.fail_fast, out=arguments.out, workload=work.name, order=str(chosen["order"]), workers=int(chosen["workers"]))
+    spec.explicit = [name for name, given in (("rf", given_rf), ("min_isr", given_min)) if given]
+    if not targets.find(target).controlled:  # its size is not known yet
+        spec.nodes = max(spec.nodes, spec.rf)
     spec.conditions = scenarios.has_conditions(plan)
     steps = [plan.get("steps"), plan.get("random"), scenario and scenario.read.get("script")]
     spec.needs_zookeeper, spec.clock_shift_s = scenarios.names_zookeeper(steps), scenarios.clock_shift_s(steps, time_s)
@@ -179,7 +185,7 @@ def resolve(arguments) -> Spec:
         spec.until_checked, spec.steps = until_checked.properties_of(arguments.until_checked, spec), [step["id"] for step in plan.get("steps", [])]
     _check(spec, arguments)
     if not scenario:
-        _reject_ignored(spec, arguments, source, targets.find(target))
+        _reject_ignored(spec, arguments, source)
     group_protocol.check(spec)
     if work.needs == "shares" and spec.client == "librdkafka":
         raise usage("--client librdkafka does not support share groups", "use --client python (which has a recent librdkafka), java or native")
@@ -216,7 +222,7 @@ def _check_names(plan: plans.Plan) -> None:
             raise _rejected(plan, path, f"{value!r} is unknown{meant(value, known) or '; known: ' + ', '.join(known)}")
 
 
-def _reject_ignored(spec: Spec, arguments, plan: plans.Plan, target) -> None:
+def _reject_ignored(spec: Spec, arguments, plan: plans.Plan) -> None:
     """Rejects the keys of a plan that would have no effect in this trial, unless the command line overrides them."""
     work, load = workloads.find(spec.workload), plan.fields.get("workload", {})
     ignored = {f"workload.{name}": f"the workload is {work.name}; write `name: {name}` and put its fields beside that"
@@ -227,8 +233,6 @@ def _reject_ignored(spec: Spec, arguments, plan: plans.Plan, target) -> None:
         ignored["workload.librdkafka"] = f"the client is {spec.client}, which does not read these properties"
     if not arguments.client and spec.client not in clients.ADAPTERS:
         ignored["workload.adapter"] = f"the client is {spec.client}, which has no adapter"
-    if not target.controlled:
-        ignored |= dict.fromkeys(("cluster.nodes", "cluster.durability", "cluster.config"), f"--target {target.name} does not configure its brokers")
     for path, cause in ignored.items():
         if path in plan.places:
             raise _rejected(plan, path, cause)

@@ -5,6 +5,7 @@ every partition to its verified end before the brokers stop, and only then does 
 harness gives the result HARNESS or UNKNOWN with a reason, never a pass.
 """
 
+import contextlib
 import json
 import os
 import shlex
@@ -73,8 +74,12 @@ class Trial:
 
     def _record(self) -> None:
         self._headline()
-        runs.check_space(self.folder, layout.expected_bytes(self.spec))
-        self._prepare()
+        try:
+            runs.check_space(self.folder, layout.expected_bytes(self.spec))
+            self._prepare()
+        except BaseException:
+            self.target.close()
+            raise
         try:
             self._start()
             self._drive()
@@ -87,10 +92,13 @@ class Trial:
         except Refused as refused:
             raise OrdealError(f"the nemesis rejected a command: {refused}", "./ordeal doctor") from refused
         finally:
-            for part in (self._live_check, self.monitor, self.app, *self.target.injectors, self.target):
-                if part:
-                    part.close()
+            with contextlib.ExitStack() as closing:  # one part's failure must not leave the cluster unrestored
+                for part in filter(None, reversed((self._live_check, self.monitor, self.app, *self.target.injectors, self.target))):
+                    closing.callback(part.close)
             runs.point_latest(self.folder)
+        if self.target.unrestored:
+            self.unmet[:0] = self.target.unrestored
+            document.write(self)
 
     def _headline(self) -> None:
         s, target = self.spec, self.target
@@ -279,7 +287,7 @@ class Trial:
             problem = f"the cluster did not recover within {self.target.converge_s} s: {refused}"
             self.terminal.phase("heal", problem)
             if not left_down:
-                unhealthy = f"every fault was healed, but {problem}"
+                unhealthy = problem if reply.get("unproven") or self.monitor.failed_faults else f"every fault was healed, but {problem}"
                 self.unmet.append(unhealthy)
         self.monitor.sleep(min(AFTER_HEAL_S, self.spec.time_s / 5))
         return unhealthy

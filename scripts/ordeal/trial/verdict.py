@@ -39,6 +39,8 @@ def judge(folder: Path, promise: str | None = None) -> int:
             demote(found, "unknown", reason)
     if limit_s := _limit_s(folder):
         availability.apply_limit(found, availability_of(folder), limit_s)
+    if notes := _of_trial(folder, "notes"):
+        found["notes"] = list(map(str, notes if isinstance(notes, list) else [notes]))
     _replace(folder / "verdict.json", found)
     return VERDICT_CODES[found["verdict"]]
 
@@ -53,9 +55,13 @@ def unchecked(found: dict, names: list[str]) -> dict[str, str]:
     return {name: row["why"] for name in names if not (row := rows.get(name, absent))["checked"]}
 
 
-def _option(folder: Path, name: str, default: object):
+def _of_trial(folder: Path, key: str):
     trial = folder / "trial.json"
-    spec = json.loads(trial.read_bytes()).get("spec") if trial.is_file() else None
+    return json.loads(trial.read_bytes()).get(key) if trial.is_file() else None
+
+
+def _option(folder: Path, name: str, default: object):
+    spec = _of_trial(folder, "spec")
     return spec.get(name, default) if isinstance(spec, dict) else default
 
 
@@ -169,6 +175,7 @@ def _details(kind: str, verdict: dict) -> list[str]:
     from ordeal.reports.model import app_tally, not_checked
 
     lines = [f"- {reason}" for reason in verdict.get("reasons", []) if reason not in verdict.get("sentence", "")]
+    lines += [f"note: {note}" for note in verdict.get("notes", [])]
     broken = [v for v in verdict.get("violations", []) if v.get("status") == "violated"]
     for violation in broken[:1]:
         lines += [f"first: {violation['story'][0]}"] if violation.get("story") else []

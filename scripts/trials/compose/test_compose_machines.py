@@ -66,7 +66,7 @@ def test_a_directory_of_the_user_is_only_read(image, tmp_path):
     plan = write_plan(tmp_path, one_after_another({"node.amnesia": {}}, on="host(kafka-1)"), loss="minority")
     done = ordeal(tmp_path, "run", *target, *plan, "--time", "8s", "--allow-data-loss", *LIGHT)
     assert done.returncode == 0, told(done)
-    assert any((tmp_path / "kafka-1").iterdir()) and not any((tmp_path / "kafka-1").glob("ordeal-*"))
+    assert not any((tmp_path / "kafka-1").iterdir())
 
 
 def test_a_killed_harness_leaves_no_mount(image, tmp_path):

@@ -7,6 +7,9 @@ import pytest
 from harness import UNTIL_CHECKED, row, told, until, until_driving, verdict
 from user_clusters import LIGHT, LINK_FAULTS, PROCESS_FAULTS, Hosts, healed, kill_during_fault, one_after_another, write_plan
 
+from ordeal.agent.nodes import Failure
+from ordeal.agent.startup import check_start
+
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="the hosts' network namespaces need root")
 needs_sshd = pytest.mark.skipif(not os.path.exists("/usr/sbin/sshd"), reason="sshd is not installed (openssh-server)")
 
@@ -129,3 +132,28 @@ def test_the_default_plan_passes_over_ssh(tmp_path_factory, tmp_path, broker, ti
         done = hosts.ordeal(tmp_path, "run", *target, "--time", time, "--seed", "3", "--workload", workload, "--rate", "500", "--yes")
         assert done.returncode == 0 and verdict(tmp_path)["counts"]["faults_acted"] >= 5, told(done)
         assert hosts.is_healthy()
+
+
+@pytest.mark.parametrize("start", ["{}/systemctl start kafka", "A=1 nohup {}/absent &", "sh {}/absent", "no-such-program", "if"])
+def test_a_start_command_that_cannot_work_is_found_before_any_fault(tmp_path, start):
+    (tmp_path / "systemctl").symlink_to("/bin/false")
+    with pytest.raises(Failure, match="could not be started again"):
+        check_start(start.format(tmp_path))
+    assert not check_start(f'cd {tmp_path} && exec "$HOME/start"') and not check_start("A='b c' start")
+
+
+@pytest.mark.long
+def test_a_shutdown_that_outlasts_its_timeout_ends_in_a_kill_and_a_start(hosts, tmp_path):
+    plan = write_plan(tmp_path, one_after_another({"proc.restart": {"timeout": "1s"}}))
+    done = hosts.ordeal(tmp_path, "run", *hosts.inventory(stop="true"), *plan, *UNTIL_CHECKED, *LIGHT)
+    assert done.returncode == 0 and "was killed" in healed(tmp_path)["proc.restart"], told(done)
+    assert "ignored SIGTERM" in verdict(tmp_path)["notes"][-1] and hosts.is_healthy()
+
+
+@pytest.mark.long
+def test_a_broker_that_stays_down_is_reported_first_and_no_other_is_killed(tmp_path_factory, tmp_path):
+    with contextlib.closing(Hosts(tmp_path_factory.mktemp("down"))) as hosts:
+        steps = [{"when": f"{1 + 8 * node}s", "do": "proc.kill", "on": f"n{node}", "hold": "100ms"} for node in (0, 1)]
+        done = hosts.ordeal(tmp_path, "run", *hosts.inventory(start="false"), *write_plan(tmp_path, steps), "--time", "12s", *LIGHT)
+        assert done.returncode == 2 and done.stderr.lstrip().startswith("ACTION NEEDED"), told(done)
+        assert done.stderr.count("start its broker with: false") == 1 and "every fault was healed" not in done.stdout, told(done)

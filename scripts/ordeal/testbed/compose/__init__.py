@@ -1,0 +1,1 @@
+"""Runs a copy of a user's Compose project that shares nothing with the original."""

@@ -1,0 +1,39 @@
+"""Compose files in common shapes get a verdict without options that describe the cluster."""
+
+import json
+
+import pytest
+from compose_files import compose_file, kafka_variables, settings_of
+from harness import UNTIL_CHECKED, ordeal, told, verdict
+from user_clusters import LIGHT, healed, one_after_another, write_plan
+
+pytestmark = [pytest.mark.long, pytest.mark.usefixtures("compose")]
+
+
+def single_broker(directory, image, advertised, others=None):
+    settings = settings_of(1, 9092, "1@kafka-1:9093") | {"advertised.listeners": advertised, "offsets.topic.replication.factor": 1}
+    service = {"image": image, "environment": kafka_variables(settings), "ports": ["29092:9092"]}
+    (directory / "compose.yaml").write_text(json.dumps({"services": {"kafka-1": service} | (others or {})}))
+    return "run", "--target", "docker", "--compose", str(directory / "compose.yaml")
+
+
+def test_one_broker_without_a_transaction_log_among_thirty_services(kafka, image, tmp_path):
+    others = {f"s{number}": {"image": image, "entrypoint": ["sleep", "1d"]} for number in range(30)}
+    command = single_broker(tmp_path, kafka, "INTERNAL://kafka-1:19092,EXTERNAL://host.docker.internal:29092", others)
+    done = ordeal(tmp_path, *command, "--yes", "--seed", "3", timeout_s=900)
+    assert done.returncode == 0 and "broker at host.docker.internal:29092" in done.stdout, told(done)
+    assert any("transaction.state.log.replication.factor is 3" in note for note in verdict(tmp_path)["notes"])
+
+
+def test_a_recreated_container_keeps_its_host_name(kafka, tmp_path):
+    command = single_broker(tmp_path, kafka, "INTERNAL://:19092,EXTERNAL://:9092")
+    plan = write_plan(tmp_path, one_after_another({"disk.slow": {"by": "20ms", "op": "write"}}, hold="3s"))
+    done = ordeal(tmp_path, *command, *plan, "--broker-data", "/tmp/kafka-logs", *UNTIL_CHECKED, *LIGHT, timeout_s=900)
+    assert done.returncode == 0 and healed(tmp_path), told(done)
+
+
+def test_a_restart_that_ends_in_sigkill_is_a_fault(image, tmp_path):
+    target = compose_file(tmp_path, image, others={"wrapped": {"image": image, "entrypoint": ["sh", "-c", "sleep 1d; exit"]}})
+    plan = write_plan(tmp_path, one_after_another({"proc.restart": {"timeout": "1s"}}, "host(wrapped)"))
+    done = ordeal(tmp_path, "run", *target, *plan, *UNTIL_CHECKED, *LIGHT)
+    assert done.returncode == 0 and healed(tmp_path) and "note: wrapped ignored SIGTERM" in done.stdout, told(done)
