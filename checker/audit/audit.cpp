@@ -5,6 +5,8 @@
 #include <random>
 #include <set>
 
+#include "broker/base/check.h"
+
 namespace ordeal::checker::audit {
 namespace {
 
@@ -18,7 +20,19 @@ bool allows_more(const Verdict& verdict, const Verdict& before) {
   return std::ranges::any_of(added, [](const auto& property) { return property.second > 0; });
 }
 
-Status try_plant(Draft draft, const Plant& plant, std::size_t site, const Verdict& before, Row& row) {
+// The explanations of all anomalies of a property.
+std::set<std::vector<std::string>> explanations(const Draft& run, Prop prop) {
+  constexpr std::size_t kWitnessesMax = 10'000;
+  std::set<std::vector<std::string>> found;
+  const auto verdict = check(run.history(), run.context(), {.max_witnesses = kWitnessesMax, .threads = 1});
+  ORDEAL_CHECK(verdict.has_value(), "this run was checked before");
+  for (const Violation& violation : verdict->violations)
+    if (violation.property == prop->name) found.insert(violation.story);
+  return found;
+}
+
+Status try_plant(const Draft& original, const Plant& plant, std::size_t site, const Verdict& before, Row& row) {
+  Draft draft = original;
   const Prop prop = row.reported.kind;
   plant.edit(draft, site);
   const auto verdict = check(draft.history(), draft.context(), {.max_witnesses = 1, .threads = 1});
@@ -33,8 +47,9 @@ Status try_plant(Draft draft, const Plant& plant, std::size_t site, const Verdic
     ++row.misnamed;
   else if (verdict->outcome != Outcome::pass)
     ++row.unknown;
-  else if (allows_more(*verdict, before))
-    ++row.allowed;
+  else if (allows_more(*verdict, before) ||
+           !std::ranges::includes(explanations(original, prop), explanations(draft, prop)))
+    ++row.allowed;  // it may have replaced an anomaly that was allowed already
   return {};
 }
 

@@ -209,7 +209,8 @@ Plants assign_twice(const Recorded& run) {
   for (const OffsetCommit& commit : run.journal.commits) {
     if (!is_member_commit(commit) || commit.state != Sent::ok) continue;
     const OffsetCommit* owner = first.try_emplace({commit.group, commit.who->generation}, &commit).first->second;
-    if (owner->who->member != commit.who->member) sites.emplace_back(&commit, owner->object);
+    const bool rejoined = !commit.who->instance.empty() && owner->who->instance == commit.who->instance;
+    if (owner->who->member != commit.who->member && !rejoined) sites.emplace_back(&commit, owner->object);
   }
   return at_sites(sites, [](Draft& draft, const auto& site) {
     draft.at(site.first->invoke).object = draft.at(site.first->done).object = site.second;

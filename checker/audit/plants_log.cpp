@@ -233,11 +233,18 @@ Plants serve_future_record(const Recorded& run) {
 
 Plants lower_end_offset(const Recorded& run) {
   std::vector<std::pair<RecordRef, std::int64_t>> sites;
-  for (const Partition& partition : run.index.partitions)
+  for (const Partition& partition : run.index.partitions) {
+    std::uint64_t written_ns = UINT64_MAX;
+    for (const std::uint64_t value : partition.ack)
+      if (const Send* send = run.index.send_of(value)) written_ns = std::min(written_ns, send->end_ns);
     for (std::size_t i = 0; i < partition.ends.size(); ++i) {
-      const std::int64_t before = i == 0 ? 1 : std::max<std::int64_t>(partition.ends[i - 1].end, 1);
-      if (partition.ends[i].end >= before) sites.emplace_back(partition.ends[i].ok, before - 1);
+      const EndAnswer& response = partition.ends[i];
+      std::int64_t known = run.context.settings.acks == Acks::all && written_ns < response.invoke_ns ? 1 : 0;
+      if (i > 0 && partition.ends[i - 1].end_ns < response.invoke_ns)
+        known = std::max(known, partition.ends[i - 1].end);
+      if (known > 0 && response.end >= known) sites.emplace_back(response.ok, known - 1);
     }
+  }
   return at_sites(sites, [](Draft& draft, const auto& site) { draft.at(site.first).offset = site.second; });
 }
 

@@ -25,7 +25,8 @@ SHARED = {
     "the setting privileged": {"privileged": True},
     "cap_add: SYS_TIME": {"cap_add": ["NET_ADMIN", "SYS_TIME"]},
     "volumes_from: container:other": {"volumes_from": ["container:other"]},
-    "gives access to sockets": {"volumes": ["./engine:/engine:ro"]},
+    "s5 mounts": {"volumes": [".:/sockets:ro"]},
+    "engine, which gives access to sockets": {"volumes": ["./engine:/engine:ro"]},
     "can write to /sys": {"volumes": ["/sys:/host"]},
     "connects to this machine as db": {"extra_hosts": ["db:host-gateway"], "environment": {"URL": "postgres://db:5432"}},
 }

@@ -63,7 +63,8 @@ class Mounts:
         if str(path) in HARMLESS or self._is_copied(path):
             return
         is_special = os.path.exists(path) and not (path.is_file() or path.is_dir())
-        if is_special or path.suffix == ".sock" or str(path) in ("/", "/run", "/dev"):
+        has_socket = not writable and os.path.isdir(path) and any(os.path.exists(one) and one.is_socket() for one in path.glob("*"))
+        if is_special or has_socket or path.suffix == ".sock" or str(path) in ("/", "/run", "/dev"):
             self.shared.append(f"{user} mounts {path}, which gives access to sockets or devices")
         elif writable and (path.parts[1] in ("proc", "sys", "dev") or self._directory.is_relative_to(path)):
             self.shared.append(f"{user} can write to {path}, which cannot be copied")
