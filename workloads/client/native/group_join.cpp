@@ -19,10 +19,16 @@ std::int32_t milliseconds(Duration duration) { return static_cast<std::int32_t>(
 }  // namespace
 
 Task<> NativeGroup::run_join() {
+  const Instant began = now();
   while (!gate_.closing() && stage_ == Stage::joining && !failure_) {
     const std::string member = identity_.member_id;
     bool done = co_await join_once();
     if (done || stage_ != Stage::joining) break;
+    // The session may have expired unnoticed: a group of the consumer protocol lets a removed member rejoin with its id.
+    if (!owned_.empty() && now() - began > options_.session_timeout) {
+      put_out(ErrorCode::request_timed_out, false);
+      break;
+    }
     if (identity_.member_id != member) continue;  // named: the coordinator waits for the second step
     co_await gate_.sleep_for(options_.retry_backoff);
   }

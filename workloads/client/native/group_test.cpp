@@ -143,6 +143,26 @@ TEST_CASE("a cooperative member keeps what stays, revokes the rest afterwards, a
   broker.run(Member::end(&member));
 }
 
+TEST_CASE("a cooperative member loses its partitions if its attempts to rejoin outlast its session") {
+  for (const std::size_t failures : {2U, 15U}) {
+    FakeBroker broker;
+    FakeGroup coordinator(broker);
+    GroupOptions options = group_options();
+    options.assignors = {Assignor::cooperative_sticky};
+    options.session_timeout = 10 * options.retry_backoff;
+    Member member(broker, options);
+    bool settled = false;
+    broker.run(settle(&member, &settled));
+    coordinator.heartbeat_errors = {ErrorCode::rebalance_in_progress};
+    coordinator.sync_errors.assign(failures, ErrorCode::rebalance_in_progress);
+    broker.world().run_for(600ms);
+    broker.run(settle(&member, &settled));
+    CHECK(settled);
+    CHECK(member.count(Kind::lost) == (failures > 10 ? 1 : 0));
+    broker.run(Member::end(&member));
+  }
+}
+
 TEST_CASE("a member that was put out learns it from its heartbeat, loses everything and comes back as another") {
   FakeBroker broker;
   FakeGroup coordinator(broker);
