@@ -43,7 +43,7 @@ constexpr AllowanceKind kDeposedLeader{
 constexpr AllowanceKind kDeposedCoordinator{
     "deposed-coordinator", Effect::stale, "An old committed offset",
     "A leader change in the group's partition of `__consumer_offsets`",
-    "Fetches until 10 s after the change and the faults that follow it, but not the final fetch"};
+    "10 s after the change, or under faults until 1 s after the old leader stepped down; not the final fetch"};
 constexpr AllowanceKind kReissuedGeneration{
     "reissued-generation", Effect::stale,
     "Two owners in one generation of a classic group, or a commit in an older one",

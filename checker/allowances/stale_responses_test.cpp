@@ -64,6 +64,11 @@ TEST_CASE("an old committed offset needs a deposed coordinator at that time") {
   CHECK(old_offset(4, watched) == "violated");
   CHECK(old_offset(14, watched) == "deposed-coordinator");
   CHECK(old_offset(15, watched) == "violated");
+  inject(watched, "proc.pause", {"n3"}, 6000, 40'000);
+  CHECK(old_offset(21, watched) == "deposed-coordinator");
+  inject(watched, "proc.kill", {"n1"}, 19'000, 20'000);
+  CHECK(old_offset(20, watched) == "deposed-coordinator");
+  CHECK(old_offset(21, watched) == "violated");
   CHECK(old_offset(14, with_fault({}, "proc.pause", 6)) == "unknown");
 }
 

@@ -208,6 +208,8 @@ Plants assign_twice(const Recorded& run) {
   std::vector<std::pair<const OffsetCommit*, std::uint16_t>> sites;
   for (const OffsetCommit& commit : run.journal.commits) {
     if (!is_member_commit(commit) || commit.state != Sent::ok) continue;
+    // A group without offsets can be deleted, and its generations then start again.
+    if (commit.txn != kNone && run.journal.txns[commit.txn].ended != Ended::committed) continue;
     const OffsetCommit* owner = first.try_emplace({commit.group, commit.who->generation}, &commit).first->second;
     const bool rejoined = !commit.who->instance.empty() && owner->who->instance == commit.who->instance;
     if (owner->who->member != commit.who->member && !rejoined) sites.emplace_back(&commit, owner->object);

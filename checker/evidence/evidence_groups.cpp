@@ -46,16 +46,27 @@ std::vector<TopicPartition> Evidence::partitions_of_group(const std::string& gro
 
 std::vector<Evidence::Span> Evidence::coordinator_doubt(const std::string& group,
                                                         std::int32_t offsets_partitions) const {
+  constexpr std::uint64_t kUnloadsNs = 1'000'000'000;  // a broker that has stepped down drops its groups within this time
+  std::vector<FaultSpan> of_brokers = faults_;
+  std::erase_if(of_brokers, affects_only_clients);
   std::vector<Span> spans;
   bool traced = false;
   for (const auto& [name, story] : stories_) {
     if (name.topic != kOffsetsTopic || story.reigns.empty()) continue;
     traced = true;
-    if (may_coordinate(name.partition, group, offsets_partitions)) add_changes(story, spans);
+    if (!may_coordinate(name.partition, group, offsets_partitions)) continue;
+    const std::size_t first = spans.size();
+    add_changes(story, spans);
+    const std::vector<DeposedLeader> deposed = deposed_leaders(name);
+    for (Span& span : std::span(spans).subspan(first)) {  // later faults count only until the old leaders have stepped down
+      std::uint64_t gone_ns = is_fully_traced(name) ? span.to_ns : UINT64_MAX;
+      for (const DeposedLeader& leader : deposed)
+        if (leader.from_ns <= span.from_ns) gone_ns = std::max(gone_ns, std::min(leader.to_ns, UINT64_MAX - kUnloadsNs) + kUnloadsNs);
+      span.to_ns = std::min(gone_ns, learned_by_ns(span, of_brokers));
+    }
   }
-  std::vector<FaultSpan> of_brokers = faults_;
-  std::erase_if(of_brokers, affects_only_clients);
-  return widened(std::move(spans), traced, of_brokers);
+  for (const Span& possible : widened({}, traced, of_brokers)) spans.push_back(possible);
+  return spans;
 }
 
 std::span<const Reign> Evidence::reigns(const TopicPartition& partition) const {
