@@ -39,7 +39,9 @@ def test_a_marker_without_a_value_is_reported_and_still_commits(tmp_path):
             data[crc : crc + 4] = batches.crc32c(data[crc + 4 : end]).to_bytes(4)
         return bytes(data)
 
-    done = run_behind(change, tmp_path, "--workload", "txn", "--client", "native", "--workers", "2")
+    plan = tmp_path / "members.yaml"
+    plan.write_text("workload: {name: txn, subscribe_share: 1}\nsteps: []\n")  # a pass needs offset commits by members
+    done = run_behind(change, tmp_path, "--plan", str(plan), "--client", "native", "--workers", "2")
     assert done.returncode == 0 and done.stdout.count("transaction marker without a value") == 1, told(done)
 
 
