@@ -16,7 +16,7 @@ constexpr AllowanceKind kRetention{
 constexpr AllowanceKind kDeleteRecords{
     "delete-records", Effect::deletion, "Missing or skipped records below the log start offset",
     "A `records.delete` fault",
-    "Records sent before it ended, and polls after it began; only its partition, if a response confirmed it"};
+    "Records sent before it ended, and polls after it began; once confirmed, only the requested partition and offsets"};
 constexpr AllowanceKind kCompaction{
     "compaction", Effect::deletion, "Missing or skipped records",
     "A later record with the same key in the final read, or a transaction without an acknowledged commit",
@@ -80,8 +80,10 @@ constexpr AllowanceKind kLoweredLimit{"lowered-limit", Effect::protocol, "A deli
                                       "A confirmed change of the limit",
                                       "Records that were waiting when it took effect"};
 constexpr AllowanceKind kEndedLock{
-    "ended-lock", Effect::stale, "Overlapping locks of a record, or a delivery count that was returned twice",
-    "A new leader epoch or a clock drift; with a client that hides its sessions, or without traces, any fault",
+    "ended-lock", Effect::stale,
+    "Overlapping locks, a repeated delivery count, or a prefetched delivery of a record that has since been settled",
+    "A new leader epoch, a clock drift, or a confirmation after the earliest expiry of the lock; with a client that "
+    "hides its sessions, or without traces, any fault",
     "From the first fetch to the last acknowledgement; a fault counts until 5 s after its heal"};
 
 std::string bounds_text(const Allowance& allowance, std::uint64_t t0_ns) {

@@ -1,6 +1,8 @@
 // Records that retention, DeleteRecords or compaction removed. The log start offset is only the broker's claim.
 #include <fmt/format.h>
 
+#include <charconv>
+
 #include "checker/allowances/causes.h"
 
 namespace ordeal::checker {
@@ -13,6 +15,15 @@ struct Prefix {
   Allowance allowance;
   std::uint64_t since_ns = 0, age_ns = 0;
 };
+
+// An unconfirmed request has no recorded offset, nor has a trial of release 0.2.
+Offset requested_start(std::string_view evidence) {
+  constexpr std::string_view kBelow = " below offset ";
+  Offset start = INT64_MAX;
+  if (const std::size_t at = evidence.find(kBelow); at != std::string_view::npos)
+    std::from_chars(evidence.data() + at + kBelow.size(), evidence.data() + evidence.size(), start);
+  return std::max<Offset>(start, 0);
+}
 
 class Deletions final : public Causes {
  public:
@@ -65,6 +76,7 @@ class Deletions final : public Causes {
       out.push_back({{.kind = &kDeleteRecords,
                       .cause = fmt::format("the fault {} requested a deletion{}", fault.id,
                                            fault.verified ? "" : ", with an unknown outcome"),
+                      .to_offset = requested_start(fault.evidence) - 1,
                       .to_ns = fault.last_event_ns},
                      *fault.invoked_ns});
     }

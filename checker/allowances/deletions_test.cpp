@@ -53,6 +53,8 @@ TEST_CASE("a deletion explains only earlier records of its partition") {
   CHECK(deleted(4, "the older half of t/0 deleted") == "delete-records");
   CHECK(deleted(5, "the older half of t/0 deleted") == "violated");
   CHECK(deleted(4, "the older half of t/1 deleted") == "violated");
+  CHECK(deleted(3, "the older half of t/0 deleted below offset 3") == "delete-records");
+  CHECK(deleted(4, "the older half of t/0 deleted below offset 3") == "violated");
 }
 
 TEST_CASE("a deletion explains a skip only below the log start offset, and only once it can have acted") {

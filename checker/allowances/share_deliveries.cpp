@@ -22,7 +22,8 @@ class ShareDeliveries final : public Causes {
     if (anomaly.symptom == Symptom::interrupted_lock)
       return stored(
           {.kind = &kEndedLock,
-           .cause = "a leader change or a fault can have ended a lock before its member acknowledged the record",
+           .cause =
+               "a leader change, a fault or its expiry can have ended a lock before its member acknowledged the record",
            .observed = evidence.knows_all_faults(),
            .where = name});
     return nullptr;

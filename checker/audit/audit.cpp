@@ -97,7 +97,7 @@ Result<std::vector<Row>> audit_run(const history::History& history, const Contex
   std::vector<Row> rows;
   for (const Planter& planter : planters()) {
     const Property* reported = verdict->find(planter.property);
-    if (reported == nullptr) continue;
+    if (reported == nullptr || (!options.property.empty() && options.property != reported->name)) continue;
     Row& row = rows.emplace_back(*reported);
     if (row.claims_held())
       ORDEAL_TRY(try_plants(original, *verdict, planter.plants(recorded), options.plants, random, row));

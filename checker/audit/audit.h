@@ -29,6 +29,7 @@ struct AuditOptions {
   std::size_t plants = 5;  // per property, at random sites
   std::uint64_t seed = 1;
   std::uint64_t stable_wait_s = 30;
+  std::string property;  // all, if it is empty
 };
 
 std::vector<Planter> planters();

@@ -22,6 +22,7 @@ Plants violations at random sites in copies of a recorded run, and counts the ve
 The run directory is not changed.
 
   --plants N        violations per property (5)
+  --property NAME   audit only this one
   --seed N          chooses the sites (1)
   --stable-wait S   audit_stable_s of the run's workload: how long its final read waits for open transactions (30)
   --json            print one JSON object
@@ -62,11 +63,12 @@ int run(int argc, char** argv) {
   AuditOptions options;
   bool help = false;
   bool as_json = false;
-  const auto directories = cli::parse(
-      argc, argv,
-      {cli::flag("-h,--help", help), cli::flag("--json", as_json), cli::number("--plants", options.plants, 1),
-       cli::number("--seed", options.seed), cli::number("--stable-wait", options.stable_wait_s)},
-      1);
+  const auto directories =
+      cli::parse(argc, argv,
+                 {cli::flag("-h,--help", help), cli::flag("--json", as_json),
+                  cli::number("--plants", options.plants, 1), cli::text("--property", options.property),
+                  cli::number("--seed", options.seed), cli::number("--stable-wait", options.stable_wait_s)},
+                 1);
   if (help) {
     fmt::print("{}", kAuditHelp);
     return 0;
@@ -79,6 +81,7 @@ int run(int argc, char** argv) {
   if (!history) return report_error(kBadRun, history.error().text);
   const auto rows = audit_run(*history, *context, options);
   if (!rows) return report_error(kBadRun, rows.error().text);
+  if (rows->empty()) return report_error(kBadUsage, "the run has no property " + options.property);
   print_rows(*rows, as_json);
   return std::ranges::any_of(*rows, &Row::false_claim) ? 1 : 0;
 }

@@ -20,7 +20,8 @@ std::vector<DeposedLeader> Evidence::deposed_leaders(const TopicPartition& parti
       if (const auto next = own->second.upper_bound(last.epoch); next != own->second.end()) to_ns = next->second;
     // A restarted broker reads the current metadata before it serves.
     for (const FaultSpan& fault : faults_) {
-      const bool restarts = fault.kind == "proc.kill" || fault.kind == "proc.restart" || fault.kind == "node.power_cut";
+      const bool restarts = fault.kind == "proc.kill" || fault.kind == "proc.restart" ||
+                            fault.kind == "node.power_cut" || fault.kind == "pod.delete";
       if (restarts && fault.acted() && fault.nodes.contains(last.leader) && fault.heal_ns > known_ns)
         to_ns = std::min(to_ns, fault.heal_ns);
     }

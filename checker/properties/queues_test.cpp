@@ -178,7 +178,7 @@ TEST_CASE("delivery-count-regression: a fetch during the release receives the re
   };
   CHECK(redelivered(1, 1) == Standing::violated);
   CHECK(redelivered(2, 1) == Standing::held);
-  CHECK(redelivered(1, 2) == Standing::held);
+  CHECK(redelivered(1, 2) == Standing::allowed);
 }
 
 TEST_CASE("delivery-limit: one delivery over a limit that was lowered, but no second") {
@@ -299,8 +299,8 @@ TEST_CASE("delivered-after-ack and delivery-count-regression: counts order what 
         .of(outcome == release ? "delivery-count-regression" : "delivered-after-ack");
   };
   CHECK(after(adapter_queue().produce().prefetched(7, 0, 1), accept, 2) == Standing::violated);
-  CHECK(after(adapter_queue().produce().prefetched(7, 0, 1).wait(3), accept, 2) == Standing::held);
-  CHECK(after(adapter_queue().fault("proc.pause", 9).produce().prefetched(7, 0, 1), accept, 2) == Standing::held);
+  CHECK(after(adapter_queue().produce().prefetched(7, 0, 1).wait(3), accept, 2) == Standing::allowed);
+  CHECK(after(adapter_queue().fault("proc.pause", 9).produce().prefetched(7, 0, 1), accept, 2) == Standing::allowed);
   CHECK(after(adapter_queue().fault("proc.pause", 9).produce().prefetched(7, 0, 1), accept, 1) == Standing::violated);
   CHECK(after(adapter_queue().produce().prefetched(7, 0, 1), release, 1) == Standing::violated);
   CHECK(after(adapter_queue().produce().prefetched(7, 0, 1), release, 2) == Standing::held);

@@ -44,6 +44,9 @@ std::string_view family(std::string_view kind) {
   if (kind == "acl.revoke") return "ACL revocation";
   if (kind == "quota.lower") return "lowered quota";
   if (kind == "command.run") return "user command";
+  if (kind == "pod.delete") return "pod deletion";
+  if (kind == "pod.evict") return "pod eviction";
+  if (kind.starts_with("dns.")) return "DNS fault";
   if (kind.starts_with("disk.") || kind == "node.amnesia" || kind == "node.rollback") return "disk fault";
   if (kind.starts_with("clock.")) return "clock fault";
   return "other fault";
@@ -54,6 +57,8 @@ std::string_view did(std::string_view kind) {
   if (of == "kill") return "killed";
   if (of == "pause") return "paused";
   if (of == "restart") return "restarted";
+  if (of.starts_with("pod ")) return "had its pod replaced";
+  if (of == "DNS fault") return "had DNS faults";
   if (of == "upgrade") return "upgraded";
   if (of == "message fault") return "had message faults";
   if (of == "network partition") return "in a network partition";

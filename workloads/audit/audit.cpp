@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "workloads/audit/current_brokers.h"
 #include "workloads/audit/share_groups.h"
 #include "workloads/client/native/marker.h"
 #include "workloads/history/payload.h"
@@ -208,11 +209,20 @@ Task<AuditReport> Auditor::run(OnProgress on_progress) {
     }
     if (on_progress) on_progress(report_);
   }
+  if (!config_.audit_sample && !std::ranges::all_of(drains_, &Drain::started)) {
+    const std::vector<TopicPartition> vanished = co_await find_vanished_partitions(&env_, &config_);
+    for (const TopicPartition& at : vanished) {
+      if (drains_[object_of_.at(at)].started) continue;
+      recorder_.note("audit of " + at.to_string() + ": no broker knows this partition, so it counts as empty");
+      recorder_.audit_start(env_.scheduler.now(), process_, object_of_.at(at), 0);
+      drains_[object_of_.at(at)].proven = true;
+    }
+  }
   for (std::size_t i = 0; i < objects_.size(); ++i) finish(static_cast<std::uint16_t>(i), drains_[i]);
   const Instant stable_by =
       env_.scheduler.now() + std::chrono::milliseconds(static_cast<std::int64_t>(config_.audit_stable_s * 1000));
   for (std::size_t i = 0; config_.audit_stable_s > 0 && i < objects_.size(); ++i) {
-    if (drains_[i].proven) co_await ask_stable(static_cast<std::uint16_t>(i), stable_by);
+    if (drains_[i].proven && drains_[i].started) co_await ask_stable(static_cast<std::uint16_t>(i), stable_by);
   }
   co_await audit_share_groups(&cluster_, &config_, process_, &recorder_, env_.scheduler.now() + 20s);
   cluster_.close();

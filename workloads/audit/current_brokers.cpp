@@ -35,6 +35,15 @@ LeaderView view_of(const wire::MetadataResponse& response) {
   return view;
 }
 
+env::Task<Result<wire::MetadataResponse>> metadata_of(env::Env* env, const LogConfig* config, Endpoint broker) {
+  client::ClusterOptions options = native_cluster_options(*config, "auditor");
+  options.bootstrap = {std::move(broker)};
+  client::NativeCluster cluster(*env, std::move(options));
+  auto response = co_await cluster.call_any(request_for(*config), env->scheduler.now() + kTimeout);
+  cluster.close();
+  co_return response;
+}
+
 }  // namespace
 
 std::vector<Endpoint> most_current(const std::map<Endpoint, LeaderView>& views) {
@@ -50,14 +59,27 @@ env::Task<std::vector<Endpoint>> find_current_brokers(env::Env* env, const LogCo
   if (config->bootstrap.size() < 2) co_return config->bootstrap;
   std::map<Endpoint, LeaderView> views;
   for (const Endpoint& broker : config->bootstrap) {
-    client::ClusterOptions options = native_cluster_options(*config, "auditor");
-    options.bootstrap = {broker};
-    client::NativeCluster cluster(*env, std::move(options));
-    const auto response = co_await cluster.call_any(request_for(*config), env->scheduler.now() + kTimeout);
-    cluster.close();
+    const auto response = co_await metadata_of(env, config, broker);
     if (response) views[broker] = view_of(*response);
   }
   co_return views.empty() ? config->bootstrap : most_current(views);
+}
+
+env::Task<std::vector<TopicPartition>> find_vanished_partitions(env::Env* env, const LogConfig* config) {
+  std::vector<TopicPartition> vanished = config->objects();
+  for (const Endpoint& broker : config->bootstrap) {
+    const auto response = co_await metadata_of(env, config, broker);
+    if (!response || response->brokers.size() != config->bootstrap.size()) co_return std::vector<TopicPartition>();
+    std::erase_if(vanished, [&](const TopicPartition& at) {
+      return std::ranges::none_of(response->topics, [&](const auto& topic) {
+        const bool is_smaller = topic.error_code == wire::ErrorCode::none && !config->grow_topics &&
+                                std::cmp_less_equal(topic.partitions.size(), at.partition);
+        return topic.name == at.topic &&
+               (is_smaller || topic.error_code == wire::ErrorCode::unknown_topic_or_partition);
+      });
+    });
+  }
+  co_return vanished;
 }
 
 }  // namespace ordeal::workload

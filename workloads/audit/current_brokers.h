@@ -24,4 +24,7 @@ std::vector<Endpoint> most_current(const std::map<Endpoint, LeaderView>& views);
 // Returns the bootstrap brokers that are most current, or all of them if none responds.
 env::Task<std::vector<Endpoint>> find_current_brokers(env::Env* env, const LogConfig* config);
 
+// The partitions that no broker knows. There are none unless every registered broker responds.
+env::Task<std::vector<TopicPartition>> find_vanished_partitions(env::Env* env, const LogConfig* config);
+
 }  // namespace ordeal::workload

@@ -107,7 +107,7 @@ env::Task<Result<Offset>> delete_older_half(client::NativeCluster* cluster, Topi
   const auto after = co_await cluster->list_offset(at, wire::kEarliestTimestamp, deadline);
   if (!after) co_return fail(after.error());
   if (after->offset < middle) co_return fail(Errc::refused, "the log start offset did not advance");
-  co_return start->offset;
+  co_return middle;
 }
 
 env::Task<Result<TopicOverrides>> change_settings(client::NativeCluster* cluster, std::string topic,

@@ -18,7 +18,7 @@ env::Task<Status> request_overrides(client::NativeCluster* cluster, std::string 
 env::Task<Result<NodeId>> elect_leader(client::NativeCluster* cluster, TopicPartition at, bool unclean,
                                        Instant deadline);
 
-// Deletes the older half of the committed records. Returns the previous log start offset.
+// Deletes the older half of the committed records. Returns the requested log start offset.
 env::Task<Result<Offset>> delete_older_half(client::NativeCluster* cluster, TopicPartition at, Instant deadline);
 
 // Returns what the topic had for these settings. After an error, it has tried to restore that.

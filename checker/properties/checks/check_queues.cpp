@@ -215,37 +215,39 @@ class ShareGroupCheck {
     return one.session_open && undisturbed(one, one, one.ack_done_ns);
   }
 
-  // Whether `later` cannot be a delivery that was prefetched before the confirmed acknowledgement of `lock` took
-  // effect. Where the times leave that open the counts decide: a leader gives each count once, and no higher one while
-  // the lock lasts.
-  [[nodiscard]] bool follows(const Lock& lock, const Acquisition& later) const {
+  enum class Order : std::uint8_t { prefetched, unless_interrupted, after };
+
+  // Whether `later` can be a delivery that was prefetched before the confirmed acknowledgement of `lock` took effect.
+  // Where the times leave that open the counts decide: a leader gives each count once, and no higher one while the
+  // lock lasts.
+  [[nodiscard]] Order order_of(const Lock& lock, const Acquisition& later) const {
     const Acquisition& acked = *lock.of;
-    if (later.requested_ns > acked.ack_done_ns) return true;
-    // The fetch that carries a release, or one that is already waiting, usually receives the record again.
-    if (!acked.settles() && later.count == acked.count && later.session_open &&
-        later.received_ns >= acked.ack_sent_ns &&
-        one_leader(acked, later, std::max(acked.ack_done_ns, later.received_ns)))
-      return true;
+    if (later.requested_ns > acked.ack_done_ns) return Order::after;
     // In a simulation, a member polls at the very instant of the confirmation.
     const bool polled_later = later.process == acked.process
                                   ? acked.done < later.poll && acked.ack_done_ns < later.received_ns
                                   : acked.ack_done_ns < later.polled_ns;
-    if (!polled_later || later.count < acked.count) return false;
-    if (later.count == acked.count) return one_leader(acked, later, acked.ack_done_ns);
-    return lock.confirmed_in_time() && undisturbed(acked, later, acked.ack_done_ns);
+    const auto after_if = [](bool lasted) { return lasted ? Order::after : Order::unless_interrupted; };
+    if (later.count > acked.count && polled_later)
+      return after_if(lock.confirmed_in_time() && undisturbed(acked, later, acked.ack_done_ns));
+    if (later.count != acked.count) return Order::prefetched;
+    if (polled_later) return after_if(one_leader(acked, later, acked.ack_done_ns));
+    // The fetch that carries a release, or one that is already waiting, usually receives the record again.
+    if (acked.settles() || !later.session_open || later.received_ns < acked.ack_sent_ns) return Order::prefetched;
+    return after_if(one_leader(acked, later, std::max(acked.ack_done_ns, later.received_ns)));
   }
 
   // The acknowledgement of `lock` was confirmed; `later` is another delivery of its record.
   void after_confirmation(const Lock& lock, const Acquisition& later) {
     const Acquisition& acked = *lock.of;
-    if (!follows(lock, later)) return;
-    const Symptom symptom = may_be_deposed(acked, later) ? Symptom::outdated : Symptom::plain;
-    if (acked.settles())
-      scope_->findings.add(about(&kDeliveredAfterAck, {&acked, &later}, symptom));
-    else if (later.count <= acked.count)
-      scope_->findings.add(
-          about(&kDeliveryCountRegression, {&acked, &later},
-                epoch_may_change(acked.requested_ns, acked.ack_done_ns) ? Symptom::interrupted_lock : symptom));
+    const Order found = order_of(lock, later);
+    if (found == Order::prefetched || (!acked.settles() && later.count > acked.count)) return;
+    Symptom symptom = may_be_deposed(acked, later) ? Symptom::outdated : Symptom::plain;
+    if (found == Order::unless_interrupted ||
+        (!acked.settles() && epoch_may_change(acked.requested_ns, acked.ack_done_ns)))
+      symptom = Symptom::interrupted_lock;
+    scope_->findings.add(
+        about(acked.settles() ? &kDeliveredAfterAck : &kDeliveryCountRegression, {&acked, &later}, symptom));
   }
 
   // When the record of a silent member must be available again.

@@ -23,13 +23,14 @@ class Request : public Fault {
     send_admin_request(world(), wanted, timeout, [=, this](const Result<nlohmann::json>& answer) {
       if (answer) {
         before = *answer;
-        return begun(description);
+        return begun(description + outcome_text());
       }
       if (answer.error().code != Errc::refused) return failed(answer.error().text);
       missed(fmt::format("the {} ({}) was not accepted: {}", name, description, answer.error().text));
     });
   }
 
+  [[nodiscard]] virtual std::string outcome_text() const { return {}; }
   [[nodiscard]] TopicPartition partition() const { return resolution.partition.value_or(TopicPartition{}); }
 
   // For a change that is never reverted: a step that gave up early would take effect without being recorded.
@@ -90,6 +91,10 @@ class RecordsDeletion final : public Request {
     request({{"topic", at.topic}, {"partition", at.partition}, {"delete", true}}, "deletion",
             fmt::format("the older half of {}/{} deleted", at.topic, at.partition), kLastingTimeout);
   }
+
+ private:
+  // The checker reads this bound.
+  [[nodiscard]] std::string outcome_text() const override { return " below offset " + before.dump(); }
 };
 
 class VoterChange final : public Request {

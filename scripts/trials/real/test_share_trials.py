@@ -16,7 +16,7 @@ def test_a_correct_broker_passes_and_its_locks_are_checked(tmp_path, client):
     # A prefetching client's locks are checked only without faults. On a busy machine, the default plan leaves too little such time.
     plan = tmp_path / "plan.yaml"
     plan.write_text("steps: [{when: 8s, do: net.partition, on: n1, hold: 3s}, {when: 12s, do: proc.kill, on: leader(t/0), hold: 2s}]")
-    done = share_trial(tmp_path, client, "--plan", str(plan), time="40s")
+    done = share_trial(tmp_path, client, "--plan", str(plan), "--until-checked", "double-lock,delivered-after-ack", time="150s")
     assert done.returncode == 0, told(done)
     for name in ("double-lock", "delivered-after-ack"):
         assert row(verdict(tmp_path), name)["status"] in ("held", "allowed"), told(done)
