@@ -33,7 +33,8 @@ KIND_WORDS = {
     "node.rollback": "disk rolled back", "node.upgrade": "upgraded", "node.amnesia": "disk lost", "cpu.limit": "CPU limit", "memory.limit": "memory limit",
     "topic.set": "topic settings changed", "partition.add": "partitions added", "quorum.voters": "voters changed", "broker.remove": "removed",
     "records.delete": "records deleted", "tls.rotate": "certificate rotated", "token.expire": "token expired", "acl.revoke": "ACL revoked",
-    "quota.lower": "quota lowered", "command.run": "user command",
+    "quota.lower": "quota lowered", "command.run": "user command", "pod.delete": "pod deleted", "pod.evict": "pod evicted",
+    "dns.delay": "slow DNS", "dns.fail": "failing DNS",
 }
 FAULT_FAMILIES = {"net": "network ", "disk": "disk ", "clock": "clock "}
 

@@ -62,6 +62,10 @@ enum class Verb : std::uint8_t {
   acl_revoke,
   quota_lower,
   command_run,  // the user's own disruption, from --during
+  pod_delete,
+  pod_evict,
+  dns_delay,
+  dns_fail,
 };
 
 // What a fault acts on, which decides the form of its targets.
@@ -428,6 +432,28 @@ inline constexpr auto kFaultKinds = std::to_array<FaultKind>({
      .subject = Subject::request,
      .facility = Facility::delegate,
      .verification = "the command exited with 0, and a leader, an ISR or a broker's availability changed"},
+    {.verb = Verb::pod_delete,
+     .name = "pod.delete",
+     .subject = Subject::process,
+     .facility = Facility::delegate,
+     .verification = "the pod's container has exited"},
+    {.verb = Verb::pod_evict,
+     .name = "pod.evict",
+     .subject = Subject::process,
+     .facility = Facility::delegate,
+     .verification = "the pod's container has exited"},
+    {.verb = Verb::dns_delay,
+     .name = "dns.delay",
+     .subject = Subject::host,
+     .facility = Facility::delegate,
+     .params = "by",
+     .needs = "by",
+     .verification = "the response to a probe query is held back"},
+    {.verb = Verb::dns_fail,
+     .name = "dns.fail",
+     .subject = Subject::host,
+     .facility = Facility::delegate,
+     .verification = "a probe query fails"},
 });
 
 const FaultKind& kind_of(Verb verb);

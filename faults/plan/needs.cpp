@@ -21,7 +21,7 @@ void check_targets(Reader& reader, const YAML::Node& at, const std::string& path
   if (const std::string missing = missing_param(params, verb); !missing.empty()) {
     reader.complain(at, path, fmt::format("{} needs params: {{{}: ...}}", verb_name(verb), missing));
   }
-  if (kind_of(verb).facility == Facility::delegate && (links || !on.nodes.empty())) {
+  if (kind_of(verb).facility == Facility::delegate && is_request(verb) && (links || !on.nodes.empty())) {
     reader.complain(at, path, fmt::format("{} takes no targets, because it applies to the whole cluster", verb_name(verb)));
   }
   if (is_request(verb) || verb == Verb::clients_pause) {

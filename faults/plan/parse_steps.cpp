@@ -35,7 +35,8 @@ Step Parser::step(const Node& node, const std::string& path, std::size_t index) 
   if (const auto value = fields.get("seed")) result.seed = reader_.unsigned64(*value, at("seed"));
   if (const auto value = fields.get("resolved")) result.resolved = resolution(*value, at("resolved"));
   fields.finish();
-  if (result.verb == Verb::proc_restart && !result.hold && !result.until) result.hold = Duration::zero();
+  const bool restarts = result.verb == Verb::proc_restart || result.verb == Verb::pod_delete || result.verb == Verb::pod_evict;
+  if (restarts && !result.hold && !result.until) result.hold = Duration::zero();
   if (fields.ok()) check_targets(reader_, node, path, result.verb, result.params, result.on);
   return result;
 }

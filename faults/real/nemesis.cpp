@@ -198,10 +198,12 @@ void Nemesis::setup(const json& command, const json& re) {
   }
   world_.view.zookeeper = command.value("controllers", "") == "zookeeper";
   world_.mover = command.value("mover", std::vector<std::string>());
-  for (const std::string& name : command.value("delegated", std::vector<std::string>())) {
-    const std::optional<plan::Verb> verb = plan::parse_verb(name);
-    if (!verb) return journal_.refuse(re, "`delegated`: there is no fault '" + name + "'");
-    world_.delegated.insert(*verb);
+  for (const auto& [field, verbs] : {std::pair{"delegated", &world_.delegated}, {"permitted", &world_.permitted}}) {
+    for (const std::string& name : command.value(field, std::vector<std::string>())) {
+      const std::optional<plan::Verb> verb = plan::parse_verb(name);
+      if (!verb) return journal_.refuse(re, fmt::format("`{}`: there is no fault '{}'", field, name));
+      verbs->insert(*verb);
+    }
   }
   world_.partitions = command.value("partitions", world_.partitions);
   tcp_profile_ = command.value("tcp", "fast-heal");
@@ -246,7 +248,8 @@ Status Nemesis::equip(const json& command) {
     needed.emplace(plan::Facility::file_calls, needed.at(plan::Facility::volumes));
   if (needed.contains(plan::Facility::file_calls)) needed.erase(plan::Facility::volumes);
   for (const auto& [facility, verb] : needed) {
-    const bool supported = world_.delegated.contains(verb) || plan::why_unsupported(facility, world_.hosting()).empty();
+    const bool supported = world_.delegated.contains(verb) || world_.permitted.contains(verb) ||
+                           plan::why_unsupported(facility, world_.hosting()).empty();
     if (!supported) continue;  // the plan is refused when it starts
     const Status installed = facility == plan::Facility::message_proxy
                                  ? start_message_proxy(command)

@@ -75,6 +75,7 @@ Status World::can_do(const plan::Plan& plan) const {
   ORDEAL_TRY(plan::check_real(plan));
   std::vector<plan::Verb> supported = plan::supported_verbs(hosting());
   supported.insert(supported.end(), delegated.begin(), delegated.end());
+  supported.insert(supported.end(), permitted.begin(), permitted.end());
   if (!owns_network() || !owns_brokers()) ORDEAL_TRY(plan::check_verbs(plan, supported, whose()));
   for (const plan::Verb verb : plan::verbs_of(plan)) {
     if (plan::kind_of(verb).facility == plan::Facility::delegate && !delegated.contains(verb))
@@ -82,7 +83,7 @@ Status World::can_do(const plan::Plan& plan) const {
   }
   for (const auto& [facility, verb] : plan::facilities_of(plan)) {
     if (delegated.contains(verb)) continue;
-    if (const std::string_view why = plan::why_unsupported(facility, hosting()); !why.empty()) {
+    if (const std::string_view why = plan::why_unsupported(facility, hosting()); !why.empty() && !permitted.contains(verb)) {
       return fail(Errc::unsupported,
                   fmt::format("{} is not supported for brokers in containers: {}", plan::verb_name(verb), why));
     }
@@ -98,6 +99,7 @@ Status World::can_do(const plan::Plan& plan) const {
 
 bool World::delegates(plan::Verb verb, const plan::Resolution& targets) const {
   if (!delegated.contains(verb)) return false;
+  if (plan::kind_of(verb).facility == plan::Facility::delegate) return true;
   const auto is_node = [](const std::string& host) { return host.starts_with('n'); };
   if (targets.cuts.empty()) return plan::is_request(verb) || std::ranges::any_of(targets.targets, is_node);
   return std::ranges::any_of(targets.cuts, [&](const plan::Cut& cut) { return is_node(cut.from) && is_node(cut.to); });

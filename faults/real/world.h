@@ -87,6 +87,7 @@ class World {
   bool quorum = true;
   std::vector<std::string> mover;  // the program that asks for moves, but for its last word; empty: none
   std::set<plan::Verb> delegated;  // the controlling program injects these, as far as they affect brokers
+  std::set<plan::Verb> permitted;  // faults of the trial's own topics and clients that an external cluster may get
   bool delegates(plan::Verb verb, const plan::Resolution& targets) const;
   // Whether a delegated fault also needs the nemesis, for the clients' links or for a broker's disk or clock.
   bool has_part_in(const plan::Step& step, const plan::Resolution& targets) const;

@@ -43,7 +43,7 @@ std::vector<std::string_view> fault_names() {
   std::vector<std::string_view> names;
   for (const plan::FaultKind& kind : plan::kFaultKinds) {
     if (kind.subject == plan::Subject::spare) continue;  // a script has no user's program
-    if (kind.subject == plan::Subject::replica) continue;
+    if (kind.subject == plan::Subject::replica || kind.facility == plan::Facility::delegate) continue;
     if (kind.subject != plan::Subject::request && kind.subject != plan::Subject::clients) names.push_back(kind.name);
   }
   return names;

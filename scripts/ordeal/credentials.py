@@ -32,6 +32,7 @@ ONLY_IN_LIBRDKAFKA = re.compile(
     re.MULTILINE,
 )
 ONLY_IN_JAVA = re.compile(r"^\s*(sasl\.jaas\.config|ssl\.truststore\.)", re.MULTILINE)
+AUTHORITY = re.compile(r"^\s*ssl\.ca\.(?:location|pem)\s*=.*", re.MULTILINE)  # librdkafka's, in a file that Java uses too
 ENV_PROVIDER = re.compile(r"^\s*config\.providers\.(\w+)\.class\b.*\.EnvVarConfigProvider", re.MULTILINE)
 USED_KEYS = re.compile(
     r"config\.providers.*|"
@@ -166,7 +167,10 @@ class Credentials:
         except OSError as error:
             raise usage(f"--client-config {file}: {error.strerror}") from error
         is_java = ONLY_IN_JAVA.search(text) or not ONLY_IN_LIBRDKAFKA.search(text)
-        source = self._write("converted.properties", _with_variables(file, text) if is_java else properties_text(self._to_java(file, text)))
+        converted = _with_variables(file, text) if is_java else properties_text(self._to_java(file, text))
+        if is_java and (shared := "\n".join(AUTHORITY.findall(text))) and not re.search(r"^\s*ssl\.truststore\.", text, re.MULTILINE):
+            converted += "\n" + properties_text({key: pem for key, pem in self._to_java(file, shared).items() if key.startswith("ssl.")})
+        source = self._write("converted.properties", converted)
         try:
             found = json.loads(_run("ordeal-workload", "credentials", source))
         except OrdealError as error:

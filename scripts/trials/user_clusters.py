@@ -17,6 +17,7 @@ from ordeal.terminal import Terminal
 CLUSTER_ID = "MkU3OEVBNTcwNTJENDM2Qk"
 LIGHT = ("--workload", "log", "--rate", "300", "--yes")
 PROCESS_FAULTS = {"proc.kill": {}, "proc.pause": {}, "proc.restart": {}}
+DNS_FAULTS = {"dns.delay": {"by": "200ms"}, "dns.fail": {}}
 LINK_FAULTS = {
     "net.partition": {},
     "net.simplex": {},
@@ -60,8 +61,8 @@ def kill_during_fault(child, runs):
     child.wait()
 
 
-def kafka():
-    return kafka_files.load(None, None, None, Terminal())
+def kafka(version=None):
+    return kafka_files.load(None, version, None, Terminal())
 
 
 class Hosts:

@@ -239,6 +239,10 @@ Result<std::string> Effects::apply(const plan::Step& step, bool begins) {
     case acl_revoke:
     case quota_lower:
     case command_run:
+    case pod_delete:
+    case pod_evict:
+    case dns_delay:
+    case dns_fail:
       return fail(Errc::unsupported, "only a trial can inject this fault");
     case cpu_limit:
     case memory_limit:

@@ -9,6 +9,8 @@ namespace ordeal::nemesis {
 
 void send_admin_request(World& world, nlohmann::json request, Duration within, const AdminResponse& done) {
   constexpr Duration kGrace = 15s;  // for an attempt that begins at the deadline, and for a rollback
+  if (!world.owns_brokers() && !request.contains("grow") && !world.partitions.contains(request.value("topic", "")))
+    return done(fail(Errc::refused, "only the trial's own topics may be changed on an external cluster"));
   request["within_ms"] = within / 1ms;
   SpawnSpec spec{.argv = world.mover};
   // The assignment of a whole cluster can be too long for an argument.

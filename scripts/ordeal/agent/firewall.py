@@ -9,12 +9,19 @@ import ctypes
 import os
 from collections.abc import Iterator
 
-from . import network
+from . import dns, network
 from .impairer import Impairer, Rule
 from .nodes import Failure
 
 BEFORE_CONNECTION_TRACKING = -300
 ARRIVING_SYN = "fib daddr type local tcp flags & (syn | ack) == syn"
+# Connection tracking would give a redelivered response another port, because the original has been translated.
+DNS_RULES = f"""
+add rule TABLE links udp sport {dns.PORT} ip ttl != {dns.REDELIVERED_TTL} drop
+add chain TABLE redelivery {{ type filter hook output priority {BEFORE_CONNECTION_TRACKING}; }}
+flush chain TABLE redelivery
+add rule TABLE redelivery udp sport {dns.PORT} ip ttl {dns.REDELIVERED_TTL} notrack
+"""
 
 
 class Firewall:
@@ -45,7 +52,8 @@ class Firewall:
         drops = (f"add rule {self._table} links meta iiftype != loopback {match} drop" for rule in rules for match in _matches(rule, own))
         refused = ", ".join(str(port) for rule in rules if rule.kind == "net.refuse" for port in rule.ports)
         refusal = f"add rule {self._table} links {ARRIVING_SYN} tcp dport {{ {refused} }} reject with tcp reset" if refused else ""
-        self._run("\n".join([f"flush chain {self._table} links", *drops, refusal]))
+        of_dns = DNS_RULES.replace("TABLE", self._table) if any(rule.is_dns for rule in rules) else ""
+        self._run("\n".join([f"flush chain {self._table} links", *drops, refusal, of_dns]))
         if self._impairer:
             self._impairer.set_rules(rules)
             if not impairs:

@@ -15,6 +15,8 @@ import threading
 import time
 from dataclasses import dataclass, field
 
+from . import dns
+
 ETH_P_IP, SO_RCVBUFFORCE = 0x0800, 33
 BUFFER_BYTES, PACKET_MAX = 32 << 20, 1 << 16
 CLOGGED_MAX, QUEUE_S = 10_000, 1.0
@@ -49,7 +51,13 @@ class Rule:
     def impairs(self) -> bool:
         return not self.blocks and self.kind != "net.refuse"
 
+    @property
+    def is_dns(self) -> bool:
+        return self.kind.startswith("dns.")
+
     def matches(self, source: str, packet: bytes) -> bool:
+        if self.is_dns:
+            return dns.is_response(packet)
         header = 4 * (packet[0] & 15)
         ports = (int.from_bytes(packet[at : at + 2], "big") for at in (header, header + 2))
         return source in self.sources and (not self.ports or (packet[9] in CHECKSUM_AT and any(port in self.ports for port in ports)))
@@ -59,6 +67,11 @@ class Rule:
         if not due or self._random.random() >= self.share:
             return due
         self.affected += 1
+        if self.is_dns:
+            packet[8] = dns.REDELIVERED_TTL
+            if self.kind == "dns.fail":
+                dns.make_failure(packet)
+            return [at + self.delay_s for at in due]
         if self.kind == "net.corrupt" and packet[9] in CHECKSUM_AT:  # so the receiver detects it
             packet[-1] ^= 1
             return due
@@ -130,9 +143,14 @@ class Impairer:
             with self._lock:
                 if ready:
                     packet, (interface, *_) = self._capture.recvfrom(PACKET_MAX)
-                    if interface != "lo" and len(packet) >= 20 and socket.inet_ntoa(packet[16:20]) in self._own:
+                    if len(packet) >= 20 and self._is_incoming(interface, packet):
                         self._take(packet[: int.from_bytes(packet[2:4], "big") or None])
                 self._deliver(time.monotonic())
+
+    def _is_incoming(self, interface: str, packet: bytes) -> bool:
+        if interface == "lo":
+            return any(rule.is_dns for rule in self._rules) and dns.is_response(packet)
+        return socket.inet_ntoa(packet[16:20]) in self._own
 
     def _take(self, packet: bytes, released: bool = False) -> None:
         source, due = socket.inet_ntoa(packet[12:16]), [time.monotonic()]

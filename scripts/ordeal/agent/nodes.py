@@ -189,7 +189,7 @@ class Service(Node):
             wait_for(lambda: not thread_states(pid), SIGNAL_S, f"process {pid} is still running")
 
     def stop(self, timeout_s: float) -> str:
-        """No shutdown may remain pending, even after a command that failed, because nothing would start the broker after it."""
+        """No shutdown that has begun may remain pending, because nothing would start the broker after it."""
         pid, problem = self.pid(), ""
         if "stop" in self._commands:
             try:
@@ -200,6 +200,8 @@ class Service(Node):
             self._signal(signal.SIGTERM)
         if exits(pid, timeout_s):
             return problem and f"shut down{problem}"
+        if problem and any(one.state == network.LISTEN and one.port == self._port for one in self.sockets()):
+            raise Failure(f"the broker was left running{problem}")
         self.kill()
         return KILLED.format(timeout_s) + problem
 

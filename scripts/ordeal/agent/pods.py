@@ -25,7 +25,8 @@ class PodContainer(Node):
         self._holder: threading.Thread | None = None
         if not (found := [pid for pid in all_pids() if self._mount in proc_text(pid, "mountinfo")]):
             raise Failure(f"the agent sees no process of the container {container}")
-        self._network = _network_of(found[0])
+        # While this is open, no later pod can get the number of the namespace, and with it this pod's faults.
+        self._network = os.readlink(f"/proc/self/fd/{os.open(f'/proc/{found[0]}/ns/net', os.O_RDONLY)}")
 
     def _residents(self) -> list[int]:
         """Returns the processes of the pod, the oldest first."""
@@ -78,7 +79,9 @@ class PodContainer(Node):
             self._holder.join()
         self._holder = None
         self._signal(self._pids(), signal.SIGCONT)
-        wait_for(self.pid, BACK_OFF_S, "the kubelet has not restarted the container")
+        wait_for(lambda: self.pid() or not self.network_pid(), BACK_OFF_S, "the kubelet has not restarted the container")
+        if not self.network_pid():
+            raise Failure("the pod has been deleted")
 
     def set_paused(self, paused: bool) -> None:
         self._signal(self._pids(), signal.SIGSTOP if paused else signal.SIGCONT)

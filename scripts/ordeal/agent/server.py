@@ -8,12 +8,14 @@ import json
 import os
 import select
 import signal
+import socket
 import sys
 import threading
+import time
 from collections.abc import Callable
 from typing import Any
 
-from . import mounts, network, startup
+from . import dns, mounts, network, relay, startup
 from .firewall import Firewall
 from .impairer import Rule
 from .nodes import Container, Failure, Node, Service, run
@@ -37,8 +39,12 @@ class Agent:
     def adopt(self, kind: str, **arguments: Any) -> None:
         self._node = KINDS[kind](**arguments)
 
-    def check_start(self, command: str) -> bool:
-        return startup.check_start(command)
+    def forget(self) -> None:
+        """The node has been replaced, so end() must not restore it."""
+        self._down = self._paused = self._must_run = False
+
+    def check_start(self, command: str, may_run: bool) -> bool:
+        return startup.check_start(command, may_run)
 
     def require_running(self) -> None:
         """Makes end() verify that the node runs."""
@@ -140,6 +146,19 @@ class Agent:
 
     def reaches(self, endpoints: list[tuple[str, int]], timeout_s: float) -> bool:
         return network.inside(self._node.network_pid(), lambda: network.connects(endpoints, timeout_s, (0, errno.ECONNREFUSED)))
+
+    def handshake_s(self, endpoints: list[tuple[str, int]], timeout_s: float) -> float:
+        began = time.monotonic()
+        return time.monotonic() - began if self.reaches(endpoints, timeout_s) else timeout_s
+
+    def probe_dns(self, timeout_s: float) -> tuple[int, float] | None:
+        return dns.probe(self._node.pid(), timeout_s)
+
+    def relay(self, port: int) -> int:
+        """Connections start in the node's own network, so they cannot reach a later owner of its address."""
+        pid = self._node.network_pid()
+        address = network.addresses(pid)[0]
+        return relay.start(lambda: network.inside(pid, lambda: socket.create_connection((address, port))))
 
     def is_refused(self, endpoint: tuple[str, int], timeout_s: float) -> bool:
         return network.inside(self._node.network_pid(), lambda: network.connects([endpoint], timeout_s, (errno.ECONNREFUSED,)))

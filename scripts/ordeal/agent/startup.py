@@ -12,11 +12,12 @@ IDEMPOTENT = re.compile(r"(sudo (-n )?)?(/\S+/)?(systemctl (--user )?start|docke
 WRAPPERS = ("exec", "nohup", "setsid", "env")
 
 
-def check_start(command: str) -> bool:
-    """Returns whether the command is proven to be permitted. Of others, only the syntax and the first program are checked."""
+def check_start(command: str, may_run: bool) -> bool:
+    """Returns whether the command can be tried without effect. Of others, only the syntax and the first program are checked."""
     try:
         if IDEMPOTENT.fullmatch(command):
-            run(command)
+            if may_run:
+                run(command)
             return True
         run(["sh", "-n", "-c", command])
         _check_program(re.split(r"\S*[$`'\"\\~*(<>]|[;&|\n]", command)[0].split())

@@ -23,6 +23,7 @@ def parser() -> Parser:
     p.add_argument("what", help="a run directory, the name of a run, or a simulation seed")
     p.add_argument("--times", "--repeat", type=int, default=1, metavar="N", help="repeat a trial N times and count the outcomes")
     p.add_argument("--trace", action="store_true", help="print every event of a simulation")
+    p.add_argument("--allow-shared", action="store_true", help="start a trial's Compose project even if parts of it cannot be isolated")
     sim.add_world_options(p)
     p.add_argument("--json", action="store_true", help="print the results as JSON")
     return p
@@ -53,6 +54,7 @@ def _once(arguments) -> None:
 
 def _real(arguments, terminal) -> int:
     spec = load_spec(arguments.what)
+    spec.target_options |= {"allow_shared": True} if arguments.allow_shared and "compose" in spec.target_options else {}
     build.ensure(terminal)
     outcomes = []
     for turn in range(arguments.times):

@@ -115,6 +115,13 @@ DESCRIPTIONS = {
         "Limits the clients' user to `bytes_per_s` per broker, for writes and for reads. Simulations do not support it.",
     ),
     "command.run": ("none", "Runs the command of `--during`. The fault lasts until the command exits. Simulations do not support it."),
+    "pod.delete": (
+        "nodes",
+        "Deletes the node's Kubernetes pod. The pod has its own grace period, and the fault lasts until its replacement serves.",
+    ),
+    "pod.evict": ("nodes", "Evicts the node's Kubernetes pod, as a drain does. The step is skipped if a disruption budget forbids that."),
+    "dns.delay": ("nodes", "Delays the DNS responses to a container or pod. It needs `by`."),
+    "dns.fail": ("nodes", "Replaces the DNS responses to a container or pod with SERVFAIL."),
 }
 
 PARAMETERS = {

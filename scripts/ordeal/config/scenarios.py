@@ -116,6 +116,12 @@ def names_zookeeper(steps: object) -> bool:
     return any(isinstance(text, str) and ZOOKEEPER.search(NAMED_HOST.sub("", text)) for text in targets)
 
 
+def replace_zookeeper(plan: dict[str, Any], hosts: str) -> None:
+    for part in _mappings([plan.get("steps"), plan.get("random")]):
+        for key in (key for key in TARGET_KEYS if isinstance(part.get(key), str)):
+            part[key] = re.sub(rf"{ZOOKEEPER.pattern}|{NAMED_HOST.pattern}", lambda m: m[0] if m[2] else f"{m[1]}({hosts})", part[key])
+
+
 def named_hosts(plan: dict[str, Any]) -> list[str]:
     """Returns the NAME of every `host(NAME)` among the targets."""
     targets = (part.get(key) for part in _mappings([plan.get("steps"), plan.get("random")]) for key in TARGET_KEYS)

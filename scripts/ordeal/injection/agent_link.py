@@ -14,7 +14,7 @@ from typing import Any
 from ordeal import paths
 from ordeal.errors import OrdealError
 
-MODULES = ("network", "mounts", "nodes", "startup", "pods", "impairer", "firewall", "server")  # each imports only earlier ones
+MODULES = ("network", "mounts", "nodes", "startup", "pods", "dns", "relay", "impairer", "firewall", "server")  # in the order of imports
 START_S, COMMAND_S, RENEW_S, END_S = 30, 60, 1, 330
 # A shell may read ahead, so the sources are sent only after Python has reported that it runs. Nothing is written to the host's disk.
 LOADER = """

@@ -2,10 +2,13 @@
 
 import subprocess
 import time
+from collections.abc import Callable
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 from ordeal import paths
+from ordeal.config import plans, scenarios
 from ordeal.errors import OrdealError
 from ordeal.injection.delegate import Fault, Injector, Superseded
 from ordeal.terminal import count
@@ -15,13 +18,22 @@ VERB = "command.run"
 EFFECT_S = 15  # after the command has exited
 
 
+def added_to(plan: plans.Plan) -> plans.Plan:
+    """Gives the plan a step that runs the command, unless it has one."""
+    if VERB in scenarios.fault_kinds(plan.fields):
+        return plan
+    fields = plan.fields | {"steps": [*plan.fields.get("steps", ()), plans.read("during").fields["steps"][0] | {"id": VERB}]}
+    return replace(plan, text=plans.as_text(fields), fields=fields)
+
+
 class UserCommand(Injector):
     """The fault counts only if the watcher sees an effect. Otherwise a command that does nothing would pass."""
 
     verbs = (VERB,)
 
-    def __init__(self, command: str):
-        self._command = command
+    def __init__(self, command: str, await_end: Callable[[], str], is_alone: bool):
+        """`await_end` waits for the work that the command has started, and describes it. `is_alone`: no other fault affects brokers."""
+        self._command, self._await_end, self._is_attributed = command, await_end, is_alone
         self._log = Path()
         self._child: subprocess.Popen[bytes] | None = None
         self._active = False
@@ -44,6 +56,9 @@ class UserCommand(Injector):
         try:
             if code := self._child.wait():
                 raise OrdealError(f"the command of --during exited with code {code}; its output is in {paths.shown(self._log)}")
+            if effect := self._await_end():
+                self._is_attributed = True
+                return f"the command exited with 0, and caused {effect}"
             deadline = time.monotonic() + EFFECT_S
             while not any(self._seen.values()):
                 if time.monotonic() > deadline:
@@ -61,6 +76,11 @@ class UserCommand(Injector):
             before, self._partitions[key] = self._partitions.get(key, now), now
             self._seen["leader change"] += before[0] != now[0]
             self._seen["ISR shrink"] += bool(before[1] - now[1])
+
+    def notes(self) -> list[str]:
+        return (
+            [] if self._is_attributed else ["the command of --during replaced no pod, so the other faults may have caused all its effects"]
+        )
 
     def extends_trial(self) -> bool:
         return self._active

@@ -4,10 +4,11 @@ import itertools
 import threading
 import time
 from collections.abc import Callable, Collection
+from typing import Any
 
 from ordeal.arguments import seconds_in
 from ordeal.errors import OrdealError
-from ordeal.injection.delegate import Fault, Injector, Missed, in_parallel
+from ordeal.injection.delegate import Fault, Injector, Missed, Superseded, in_parallel
 from ordeal.injection.members import Member
 from ordeal.terminal import count
 
@@ -28,8 +29,12 @@ def supports(params: dict[str, object]) -> bool:
 class MemberLinks(Injector):
     verbs = VERBS
 
-    def __init__(self, members: list[Member], broker_ports: set[int], seed: int):
-        """`broker_ports` has the ports at which brokers can be reached from outside, such as published ones."""
+    def __init__(self, members: list[Member], broker_ports: set[int], seed: int, poll: Callable[[], None] = lambda: None):
+        """`broker_ports` has the ports at which brokers can be reached from outside, such as published ones.
+
+        `poll` marks the members that are being replaced.
+        """
+        self._poll = poll
         self._members, self._broker_ports, self._seed = members, broker_ports, seed
         self._connected: set[Link] = set()
         self._active: dict[str, Fault] = {}
@@ -46,9 +51,28 @@ class MemberLinks(Injector):
         self._connected = set(itertools.compress(links, in_parallel(lambda link: self._is_open(link, OPEN_S, ()), links)))
 
     def begin(self, fault: Fault) -> str:
+        try:
+            return self._begin(fault)
+        except OrdealError as error:
+            self._poll()
+            if replaced := [member.name for member in self._members if member.replacing]:
+                raise Superseded(f"{', '.join(replaced)} is being replaced: {error.message}") from error
+            raise
+
+    def call(self, member: Member, command: str, **arguments: object) -> Any:
+        """Returns None if the command failed because the member has gone down."""
+        try:
+            return member.agent.call(command, **arguments)
+        except OrdealError:
+            self._refresh_jobs()
+            if member.has_network:
+                raise
+            return None
+
+    def _begin(self, fault: Fault) -> str:
         self._refresh_jobs()
         if fault.kind == "net.refuse":
-            return self._activate(fault, self._verify_refused)
+            return self.activate(fault, self._verify_refused)
         self._check_paths()
         links = self._links_of(fault)
         if not links and _listeners(fault) == ["client"]:
@@ -58,29 +82,33 @@ class MemberLinks(Injector):
         if fault.kind == "net.reset":
             return self._reset(fault)
         if fault.kind == "net.half_open":
-            evidence = self._activate(fault, lambda _: self._reset(fault) + " at one end, while " + self._verify_blocked(fault))
+            evidence = self.activate(fault, lambda _: self._reset(fault) + " at one end, while " + self._verify_blocked(fault))
             self.heal(fault)
             return evidence
-        return self._activate(fault, self._verify_blocked if fault.kind in BLOCKING else self._verify_impaired)
+        return self.activate(fault, self._verify_blocked if fault.kind in BLOCKING else self._verify_impaired)
 
     def _refresh_jobs(self) -> None:
         """A member that is not a broker may end by itself."""
-        in_parallel(Member.refresh, [member for member in self._members if not member.is_broker])
+        self._poll()
+        in_parallel(Member.refresh, [member for member in self._members if not member.is_broker and not member.replacing])
 
-    def _activate(self, fault: Fault, verify: Callable[[Fault], str]) -> str:
+    def activate(self, fault: Fault, verify: Callable[[Fault], str]) -> str:
         self._active[fault.id] = fault
         try:
             self.apply()
             return verify(fault)
         except OrdealError:
-            del self._active[fault.id]
-            self.apply()
+            self.deactivate(fault)
             raise
 
-    def heal(self, fault: Fault) -> str:
-        if not self._active.pop(fault.id, None):
-            return "nothing is left to heal"
+    def deactivate(self, fault: Fault) -> None:
+        del self._active[fault.id]
         self.apply()
+
+    def heal(self, fault: Fault) -> str:
+        if fault.id not in self._active:
+            return "nothing is left to heal"
+        self.deactivate(fault)
         if fault.kind == "net.refuse":
             return self._verify_accepted(fault)
         return f"TCP probes pass on {count(self._verify_open(fault, OPEN_S), 'link')} between the cluster's hosts"
@@ -104,13 +132,23 @@ class MemberLinks(Injector):
         """Gives each member the rules of all active faults. Call it again when a member has new addresses."""
         with self._lock:
             faults = list(self._active.values())
-            in_parallel(lambda member: member.agent.call("set_rules", rules=self._rules_for(member, faults)), self._members)
+            in_parallel(lambda member: self._set_rules(member, faults), self._members)
+
+    def _set_rules(self, member: Member, faults: list[Fault]) -> None:
+        try:
+            member.agent.call("set_rules", rules=self._rules_for(member, faults))
+        except OrdealError:
+            self._poll()
+            if not member.replacing:  # otherwise its next pod gets the rules
+                raise
 
     def _rules_for(self, receiver: Member, faults: list[Fault]) -> list[dict[str, object]]:
         rules: list[dict[str, object]] = []
         for fault in faults:
             if fault.kind == "net.refuse" and receiver.host in fault.targets:
                 rules.append({"id": fault.id, "kind": fault.kind, "sources": [], "ports": _refused_ports(receiver, fault)})
+            if fault.kind.startswith("dns.") and receiver.host in fault.targets:
+                rules.append({"id": fault.id, "kind": fault.kind, "sources": [], "delay_s": seconds_in(fault.params.get("by", ""))})
             senders = [sender for sender, to in self._links_of(fault) if to is receiver]
             if sources := [address for sender in senders for address in sender.unique_addresses(self._members)]:
                 given, ports = fault.params, sorted({port for one in (receiver, *senders) for port in one.ports_of(_listeners(fault))})
@@ -132,19 +170,13 @@ class MemberLinks(Injector):
         return [link for link in links if link[1].probed_endpoints(self._members, _listeners(fault))]
 
     def _is_open(self, link: Link, timeout_s: float, listeners: Collection[str]) -> bool:
-        try:
-            return bool(link[0].agent.call("reaches", endpoints=link[1].probed_endpoints(self._members, listeners), timeout_s=timeout_s))
-        except OrdealError:
-            self._refresh_jobs()
-            if _has_network(link):
-                raise
-            return False
+        return bool(self.call(link[0], "reaches", endpoints=link[1].probed_endpoints(self._members, listeners), timeout_s=timeout_s))
 
     def _check_paths(self) -> None:
         """If brokers reach each other through a proxy or a published port, rules for their addresses would affect only the probes."""
         if self._paths_checked:
             return
-        brokers = [member for member in self._members if member.is_broker and not member.fault]
+        brokers = [member for member in self._members if member.is_broker and not member.is_away]
         in_parallel(Member.refresh, brokers)
         known = {address for member in self._members for address in member.addresses}
         for broker in brokers:
@@ -187,8 +219,10 @@ class MemberLinks(Injector):
         probed, delay_s = self._probed(fault), seconds_in(fault.params.get("by", ""))
 
         def measure(link: Link) -> None:
-            began = time.monotonic()
-            if self._is_open(link, delay_s, _listeners(fault)) and time.monotonic() - began < delay_s:
+            took_s = self.call(
+                link[0], "handshake_s", endpoints=link[1].probed_endpoints(self._members, _listeners(fault)), timeout_s=delay_s
+            )
+            if took_s is not None and took_s < delay_s:
                 raise OrdealError(f"{link[0].name} reaches {link[1].name} sooner than the delay")
 
         in_parallel(measure, probed)
@@ -197,9 +231,9 @@ class MemberLinks(Injector):
     def _refusals(self, fault: Fault, members: list[Member]) -> list[bool]:
         """Connects to each affected listener of those targets from its own host, at each of its addresses."""
         return [
-            all(member.agent.call("is_refused", endpoint=(at, port), timeout_s=OPEN_S) for at in member.unique_addresses(self._members))
+            all(self.call(member, "is_refused", endpoint=(at, port), timeout_s=OPEN_S) for at in member.unique_addresses(self._members))
             for member in members
-            if member.host in fault.targets and not member.fault
+            if member.host in fault.targets and not member.is_away
             for port in _refused_ports(member, fault)
         ]
 

@@ -10,7 +10,7 @@ from collections.abc import Callable, Collection
 from ordeal.errors import OrdealError
 from ordeal.injection.delegate import Fault, Missed, in_parallel
 from ordeal.injection.member_processes import MemberProcesses
-from ordeal.injection.members import Member
+from ordeal.injection.members import Member, targets_of
 
 OF_POWER = ("node.power_cut", "node.crash", "node.amnesia", "node.rollback")
 OF_FILES = ("disk.eio", "disk.short_write", "disk.full", "disk.slow", "disk.stall", "disk.fsync_lie", "disk.bitflip", "disk.truncate")
@@ -35,7 +35,7 @@ class MemberMachines(MemberProcesses):
     def begin(self, fault: Fault) -> str:
         if fault.kind not in VERBS:
             return super().begin(fault)
-        targets = self._targets(fault)
+        targets = targets_of(fault, self._members)
         if other := next((member for member in targets if not member.is_broker), None):
             raise Missed(f"{other.name} is not a broker, so it has no disk or clock faults")
         if fault.kind in OF_POWER:
@@ -49,7 +49,7 @@ class MemberMachines(MemberProcesses):
     def pids(self, fault: Fault) -> dict[str, list[int]]:
         if fault.kind not in VERBS or fault.kind in OF_FILES:
             return {}
-        found = {member: member.agent.call("server_pids") for member in self._targets(fault)}
+        found = {member: member.agent.call("server_pids") for member in targets_of(fault, self._members)}
         # A broker that is starting has no listener yet, but its disk is in use.
         return {member.host: pids or list(filter(None, [member.agent.call("describe")["pid"]])) for member, pids in found.items()}
 

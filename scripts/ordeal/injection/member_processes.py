@@ -7,7 +7,7 @@ from collections.abc import Callable, Collection
 from ordeal.arguments import seconds_in
 from ordeal.errors import OrdealError
 from ordeal.injection.delegate import Fault, Injector, Missed, Superseded, in_parallel
-from ordeal.injection.members import Member
+from ordeal.injection.members import Member, targets_of
 
 ACTIONS = {"proc.kill": "kill", "proc.restart": "stop", "proc.pause": "pause", "node.amnesia": "wipe"}
 EFFECTS = {
@@ -44,22 +44,15 @@ class MemberProcesses(Injector):
             in_parallel(self._restore, victims)
             raise
 
-    def _targets(self, fault: Fault) -> list[Member]:
-        targets = [member for member in self._members if member.host in fault.targets]
-        if len(targets) < len(fault.targets):
-            unknown = ", ".join(sorted(set(fault.targets) - {member.host for member in targets}))
-            raise Missed(f"{unknown} is none of the cluster's hosts that Ordeal may disturb")
-        return targets
-
     def _claim(self, fault: Fault, needs_all: bool) -> list[Member]:
         """Reserves the targets that no other process fault affects."""
-        targets = self._targets(fault)
+        targets = targets_of(fault, self._members)
         if self._lost:
             raise Missed(f"{self._lost.name} could not be restored after an earlier fault")
         with self._lock:
-            victims = [member for member in targets if not member.fault]
+            victims = [member for member in targets if not member.is_away]
             if not victims or (needs_all and victims != targets):
-                raise Superseded(", ".join(f"{member.host} is affected by {member.fault}" for member in targets if member.fault))
+                raise Superseded(", ".join(f"{m.host} is affected by {m.fault or 'a replacement'}" for m in targets if m.is_away))
             for member in victims:
                 member.fault = fault.kind
         self._victims[fault.id] = victims
@@ -87,10 +80,13 @@ class MemberProcesses(Injector):
     def close(self) -> None:
         self._closed.set()
 
-    def _note_crash(self, member: Member) -> None:
+    def _has_crashed(self, member: Member) -> bool:
         """Other members may be jobs that end by themselves."""
         member.refresh()
-        if member.is_broker and member.pid != self._pids[member]:
+        return member.is_broker and member.pid != self._pids[member]
+
+    def _note_crash(self, member: Member) -> None:
+        if self._has_crashed(member):
             self._crashes.append(f"broker {member.host} ({member.name}) exited unexpectedly")
 
     def _take_down(self, member: Member, action: str, fault: Fault) -> str:
@@ -110,13 +106,17 @@ class MemberProcesses(Injector):
     def _restore(self, member: Member) -> bool:
         """Returns whether the fault had lasted until now."""
         try:
-            lasted = bool(member.agent.call("restore", AGENT_S))
-            if member.fault != "proc.pause":
-                self.await_serving(member)
+            lasted = self._bring_back(member)
         except OrdealError:
             self._lost = member
             raise
         member.fault, self._pids[member] = "", member.pid
+        return lasted
+
+    def _bring_back(self, member: Member) -> bool:
+        lasted = bool(member.agent.call("restore", AGENT_S))
+        if member.fault != "proc.pause":
+            self.await_serving(member)
         return lasted
 
     def await_serving(self, member: Member) -> None:

@@ -4,6 +4,7 @@ from collections.abc import Collection
 from dataclasses import dataclass, field
 
 from ordeal.injection.agent_link import AgentLink
+from ordeal.injection.delegate import Fault, Missed
 from ordeal.kafka.admin import Endpoint
 
 PORTS_PROBED, DISCARD_PORT = 3, 9
@@ -22,6 +23,11 @@ class Member:
     listeners: dict[str, list[int]] = field(default_factory=dict)  # the ports of `replication` and `control`, if a plan names those
     peers: list[Endpoint] = field(default_factory=list)  # of its TCP connections
     fault: str = ""  # the kind of process fault that is active
+    replacing: bool = False  # its pod has been deleted, and the next one does not serve yet
+
+    @property
+    def is_away(self) -> bool:
+        return bool(self.fault) or self.replacing
 
     @property
     def host(self) -> str:
@@ -31,7 +37,7 @@ class Member:
     @property
     def has_network(self) -> bool:
         """A container that is down has none."""
-        return self.fault in ("", "proc.pause") and bool(self.addresses)
+        return self.fault in ("", "proc.pause") and bool(self.addresses) and not self.replacing
 
     def refresh(self) -> None:
         found = self.agent.call("describe")
@@ -49,3 +55,9 @@ class Member:
     def probed_endpoints(self, members: list["Member"], listeners: Collection[str]) -> list[Endpoint]:
         ports = self.ports_of(listeners) if listeners else self.ports or [DISCARD_PORT]
         return [(address, port) for address in self.unique_addresses(members) for port in ports[:PORTS_PROBED]]
+
+
+def targets_of(fault: Fault, members: list[Member]) -> list[Member]:
+    if unknown := set(fault.targets) - {member.host for member in members}:
+        raise Missed(f"{', '.join(sorted(unknown))} is none of the cluster's hosts that Ordeal may disturb")
+    return [member for member in members if member.host in fault.targets]

@@ -45,7 +45,8 @@ class Target:
     credentials: Credentials | None = None  # of the harness's clients; None means PLAINTEXT
     reloading_listeners: tuple[str, ...] = ()  # those that reload a changed keystore only on request
     injectors: tuple[Injector, ...] = ()  # of the faults that the nemesis delegates; known after prepare()
-    notes: Sequence[str] = ()  # what the verdict should mention about the cluster
+    verdict_notes: Sequence[str] = ()  # what the verdict should mention about the cluster
+    permitted_requests: Sequence[str] = ()  # the administrative faults that work although the brokers are external
     unrestored: Sequence[str] = ()  # after close(): what does not run as it was found
     _restricted: Credentials | None = None
     patience = 4  # a script waits so many times as long as it says: its times are those of our broker
@@ -118,6 +119,10 @@ class Target:
     def has_machines(self) -> bool:
         """Whether the nemesis can give each broker a disk and a clock of its own."""
         return self.controlled
+
+    def has_lost_topic(self) -> bool:
+        """Whether every broker lacks the trial's topic or some of its partitions, so that waiting for full ISRs is pointless."""
+        return False
 
     def release_disks(self) -> None:
         """Ends the brokers that use the nemesis's volumes, if the nemesis has not started them."""

@@ -21,6 +21,7 @@ OFFSETS = ("FindCoordinator", "OffsetCommit", "OffsetFetch")
 GROUPS = (*OFFSETS, "JoinGroup", "SyncGroup", "Heartbeat", "LeaveGroup")
 TRANSACTIONS = (*GROUPS, "InitProducerId", "AddPartitionsToTxn", "AddOffsetsToTxn", "TxnOffsetCommit", "EndTxn")
 SHARES = ("FindCoordinator", "ShareGroupHeartbeat", "ShareFetch", "ShareAcknowledge", "IncrementalAlterConfigs")
+OF_THE_WORKLOAD = {"workload", "order", "workers", "promise"}
 ALIASES = {"delivery": "order", "guarantee": "promise"}  # other spellings of the options that fit() looks for
 # The APIs that each kind of workload needs in addition to RECORDS.
 NEEDS = {"records": (), "offsets": OFFSETS, "groups": GROUPS, "transactions": TRANSACTIONS, "shares": SHARES}
@@ -49,6 +50,10 @@ def why_no_exactly_once(served: Mapping[str, Range]) -> str:
 
 def needs_of(spec: Spec) -> str:
     return workloads.find(spec.workload).needs if spec.order in ("", "exactly-once") else "groups"
+
+
+def is_default_workload(spec: Spec) -> bool:
+    return not OF_THE_WORKLOAD & _asked_for(spec)
 
 
 def fit(spec: Spec, served: Collection[str], client_trouble: str, no_exactly_once: str = "", unusable: str = "") -> list[str]:
@@ -83,7 +88,7 @@ def fit(spec: Spec, served: Collection[str], client_trouble: str, no_exactly_onc
             f"({client_trouble.partition(':')[0]})"
         )
     if why and spec.workload != "log":
-        give_up("groups and transactions", why, {"workload", "order", "workers", "promise"}, "--workload log")
+        give_up("groups and transactions", why, OF_THE_WORKLOAD, "--workload log")
         spec.workload, spec.order, spec.workload_extra = "log", "", {}
     if spec.idempotence and (why := lacking(["InitProducerId"])):
         give_up("idempotent producers", why, {"idempotence", "promise"}, "--no-idempotence")

@@ -13,6 +13,7 @@ from ordeal.config import plans, scenarios
 from ordeal.errors import OrdealError, usage
 from ordeal.injection import member_links, routes
 from ordeal.injection.delegate import in_parallel
+from ordeal.injection.member_dns import MemberDns
 from ordeal.injection.member_links import MemberLinks
 from ordeal.injection.member_processes import MemberProcesses
 from ordeal.injection.members import Member
@@ -25,6 +26,7 @@ from ordeal.terminal import Terminal
 OTHERS_MAX = 9  # the trial's network has addresses for this many members that are not brokers
 SERVES_S = 2
 PROBE_S = 2
+BETWEEN_BROKERS = re.compile("follower|minority|all - controller|brokers-not-clients")  # in the steps of the default plan
 DESTROY_DATA = ("node.amnesia", "node.rollback", "disk.wipe", "disk.truncate", "disk.bitflip", "disk.fsync_lie")
 
 
@@ -40,12 +42,15 @@ class DisturbedCluster(ExternalCluster):
     OPTIONS: tuple[str, ...] = ("bootstrap", "client_config", "like", "cluster_defaults", "dry_run", "allow_data_loss")
     defaults = {"plan": "mixed"}
     only_for_trials = True
+    permitted_requests = ("partition.move", "partition.elect", "partition.add", "topic.set", "clients.pause")
+    dns_verbs: tuple[str, ...] = MemberDns.verbs
     start_s = converge_s = 180
 
     def __init__(self, spec: Any):
         super().__init__(spec)
         self.members: list[Member] = []
         self.processes: MemberProcesses | None = None
+        self._lacks_zookeeper = False
         self._links: MemberLinks | None = None
 
     @classmethod
@@ -59,9 +64,13 @@ class DisturbedCluster(ExternalCluster):
         return ("proc.kill", "proc.pause", "proc.restart")
 
     def broker_verbs(self) -> tuple[str, ...]:
-        return (*self.process_verbs(), *member_links.VERBS)
+        return (*super().broker_verbs(), *self.process_verbs(), *member_links.VERBS, *self.dns_verbs, *self.permitted_requests)
 
     def affects_brokers(self, step: dict[str, Any]) -> bool:
+        if self._lacks_zookeeper and scenarios.names_zookeeper(step):
+            return False
+        if len(self.brokers) == 1 and self.spec.plan_name == self.defaults["plan"] and BETWEEN_BROKERS.search(str(step)):
+            return False
         return step.get("do") in self.broker_verbs() and member_links.supports(step.get("params") or {})
 
     def check_data_loss(self) -> None:
@@ -89,9 +98,12 @@ class DisturbedCluster(ExternalCluster):
             self.close()
             raise
 
-    def _add_injectors(self) -> None:
+    def _add_injectors(self, terminal: Terminal) -> None:
         if self.network != "own":
             raise OrdealError(f"--target {self.name} cannot be used: {self.why_no_links}", "use --target external with --during")
+        if self.spec.needs_zookeeper:
+            self._resolve_zookeeper()
+        self._trim_plan(terminal)  # now that the members are known
         plan = plans.parse(self.spec.plan_text.encode(), self.spec.plan_name).fields
         self._check_names(plan)
         others, voters = [member for member in self.members if not member.is_broker], self._voter_ids()
@@ -104,10 +116,10 @@ class DisturbedCluster(ExternalCluster):
         free = (node for node in itertools.count(layout.FIRST_METADATA_NODE) if node not in (*self.nodes(), *voters.values()))
         for member in others:
             member.node = voters[member] if member in voters else next(free)
-        super()._add_injectors()
+        super()._add_injectors(terminal)
         ports = {port for _, port in self.brokers.values()} | self.published_ports()
-        links = MemberLinks(self.members, ports, self.spec.seed)
-        if set(self.spec.faults) & set(links.verbs):
+        links = MemberLinks(self.members, ports, self.spec.seed, self.poll)
+        if set(self.spec.faults) & {*links.verbs, *self.dns_verbs}:
             if scenarios.names_listeners(plan):
                 in_parallel(self._read_listeners, self.members)
             links.survey()
@@ -116,7 +128,22 @@ class DisturbedCluster(ExternalCluster):
         for member in self.members:
             if member.is_broker and not self.is_disposable():
                 member.agent.call("require_running")
-        self.injectors = (*self.injectors, links, self.processes)
+        self.injectors = (*self.injectors, links, self.processes, *([MemberDns(self.members, links)] if self.dns_verbs else []))
+
+    def _resolve_zookeeper(self) -> None:
+        """Replaces that role with the members in `zookeeper.connect`. Without any, its steps are left out."""
+        servers = self.survey.defaults.get("zookeeper.connect", "").partition("/")[0].replace(",", " ").split()
+        names = {m.name for server in servers for m in self.owners(re.sub(r":\d+$|[\[\]]", "", server)) if not m.is_broker}
+        self.spec.needs_zookeeper, self._lacks_zookeeper = False, not names
+        if names:
+            plan = plans.parse(self.spec.plan_text.encode(), self.spec.plan_name).fields
+            scenarios.replace_zookeeper(plan, " | ".join(f"host({name})" for name in sorted(names)))
+            self.spec.plan_text = plans.as_text(plan)
+        else:
+            self.verdict_notes.append("no ZooKeeper server was found among the cluster's hosts, so its faults were left out")
+
+    def poll(self) -> None:
+        """Marks the members that are being replaced."""
 
     def is_needed(self, member: Member) -> bool:
         """Whether a broker is a client of it, as of ZooKeeper."""
@@ -188,6 +215,16 @@ class DisturbedCluster(ExternalCluster):
             return bool(admin.call(self.brokers[member.node], "Metadata", 1, {"Topics": []}, SERVES_S, self.dial)["Brokers"])
         except OrdealError:
             return False
+
+    def has_lost_topic(self) -> bool:
+        try:
+            views = [admin.call(at, "Metadata", 1, {"Topics": None}, SERVES_S, self.dial) for at in self.brokers.values()]
+        except OrdealError:
+            return False
+        sizes = [len(topic["Partitions"]) for view in views for topic in view["Topics"] if topic["Name"].startswith(self.spec.topic)]
+        expected = 1 if "partition.add" in self.spec.faults else self.spec.partitions
+        is_known = "topics" not in self.spec.workload_extra and all(len(view["Brokers"]) == len(views) for view in views)
+        return is_known and max(sizes, default=0) < expected
 
     def hosts(self) -> list[dict[str, Any]]:
         names = {member.host: member.name for member in self.members}

@@ -301,7 +301,7 @@ class DockerCluster(DisturbedCluster):
         opened = [Path(os.path.realpath(link)) for pid in member.agent.call("server_pids") for link in Path(f"/proc/{pid}/fd").iterdir()]
         if len(volumes) != 1 or not any(file.is_relative_to(volumes[0]) for file in opened):
             raise usage(f"{member.name} does not report log.dirs, which disk faults need", "name the directory with --broker-data")
-        self.notes.append(f"the brokers do not report log.dirs, so disk faults act on their volume {volumes[0]}")
+        self.verdict_notes.append(f"the brokers do not report log.dirs, so disk faults act on their volume {volumes[0]}")
         return volumes
 
     def _follow(self, member: Member, container: Container) -> None:

@@ -61,7 +61,7 @@ class ExternalCluster(Target):
     def __init__(self, spec):
         super().__init__(spec)
         self.brokers: dict[int, tuple[str, int]] = {}
-        self.notes: list[str] = []
+        self.verdict_notes: list[str] = []
         self.left_out: list[str] = []  # for not_covered()
         self.routes: routes.Routes | None = None
         self.why_no_links = ""  # why clients run in the caller's network, and their links cannot be cut
@@ -85,8 +85,8 @@ class ExternalCluster(Target):
             raise usage(f"--set {next(iter(self.spec.settings))}: Ordeal cannot configure the brokers of an external cluster")
         own = plans.parse(self.spec.plan_text.encode(), self.spec.plan_name).fields.get("cluster", {})
         if unused := [*(key for key in ("nodes", "durability") if key in own), *own.get("config", ())]:
-            self.notes.append(f"the cluster keeps its own settings, so these of the plan do not apply: {', '.join(unused)}")
-            terminal.line(f"  {self.notes[-1]}")
+            self.verdict_notes.append(f"the cluster keeps its own settings, so these of the plan do not apply: {', '.join(unused)}")
+            terminal.line(f"  {self.verdict_notes[-1]}")
         self.credentials = credentials.of_client_config(self.spec.target_options.get("client_config"))
         self.spec.security = self.credentials.client.protocol.lower()
         self.why_no_links = why_no_links()
@@ -102,19 +102,24 @@ class ExternalCluster(Target):
         apis, request = served(self.brokers[first], self.dial), functools.partial(call, self.brokers[first], timeout_s=ANSWER_S, dial=self.dial)
         self._fit(terminal, apis, self._librdkafka_trouble())
         self.survey = Survey(request, first, "DescribeConfigs" in apis)
-        self.notes += replication.choose(self.spec, len(self.brokers), self.survey, request) + replication.differences(self.spec, self.survey)
+        self.verdict_notes += replication.choose(self.spec, len(self.brokers), self.survey, request) + replication.differences(self.spec, self.survey)
         self.left_out += [f"the weaker settings of the topic {name}: {text}" for name, text in replication.weaker_topics(self.spec, self.survey).items()]
         self.spec.nodes = len(self.brokers)
         self.spec.topic = f"ordeal-{self.spec.seed}-{time.strftime('%Y%m%dT%H%M%S')}"  # what is there already is not ours to write to
-        self._add_injectors()
+        self._add_injectors(terminal)
         if self.spec.app:
             self._check_for_app()
         self.agree(terminal)
         probe = Probe(self.spec, self.survey, request)
         probe.check_topics()
         if why := probe.why_unusable(capabilities.needs_of(self.spec)):
-            self._fit(terminal, apis, "", why)
-            self.notes.append(f"groups and transactions were not tested: {why}")
+            if capabilities.is_default_workload(self.spec) and not probe.why_unusable("groups"):
+                self.spec.order = "at-least-once"
+                self.left_out.append(f"transactions: {why}")
+                terminal.line(f"  not tested: {self.left_out[-1]}")
+            else:
+                self._fit(terminal, apis, "", why)
+            self.verdict_notes.append(f"{'' if self.spec.order else 'groups and '}transactions were not tested: {why}")
 
     def agree(self, terminal: Terminal) -> None:
         """Asks for consent to faults of brokers. Nothing has been changed before, except by a target that has already asked."""
@@ -150,11 +155,16 @@ class ExternalCluster(Target):
             return f"the trial's network supports {BROKERS_MAX} brokers with ids up to {NODE_ID_MAX}"
         return ""
 
-    def _add_injectors(self) -> None:
+    def _add_injectors(self, terminal: Terminal) -> None:
         instances = [OnlyInstances()] if self.spec.app else []
         self.routes = None if self.why_no_links else routes.Routes(self.relayed(), self.locate, self.aliases)
-        during = [command.UserCommand(self.spec.target_options["during"])] if "during" in self.spec.target_options else []
+        is_alone = set(self.spec.faults) & set(self.broker_verbs()) == {command.VERB}
+        during = [command.UserCommand(self.spec.target_options["during"], self.await_rollout, is_alone)] if "during" in self.spec.target_options else []
         self.injectors = (*instances, *filter(None, [self.routes]), *during)
+
+    def await_rollout(self) -> str:
+        """Waits for the work that the command of --during has started, and describes it."""
+        return ""
 
     def relayed(self) -> dict[int, tuple[str, int]]:
         """Returns the address of each node that clients can reach."""
@@ -176,8 +186,12 @@ class ExternalCluster(Target):
             raise usage(f"an application is tested only on a cluster without other topics, but this one has {others[0]}", "use an empty cluster")
 
     def _librdkafka_trouble(self) -> str:
-        probed = self.spec.client == "librdkafka" and all(set(self.locate(at)) <= set(routes.resolve(at)) for at in self.brokers.values())
-        return capabilities.librdkafka_trouble(self.bootstrap(), self.spec.librdkafka, self.client_environment()) if probed else ""
+        """With TLS, the probe must use the advertised names, which only the trial's network may resolve."""
+        is_direct = all(set(self.locate(at)) <= set(routes.resolve(at)) for at in self.brokers.values())
+        if self.spec.client != "librdkafka" or (self.spec.security.endswith("ssl") and not is_direct):
+            return ""
+        servers = self.bootstrap() if is_direct else ",".join(address_text(self.locate(at)[0]) for at in self.brokers.values())
+        return capabilities.librdkafka_trouble(servers, self.spec.librdkafka, self.client_environment())
 
     def _fit(self, terminal: Terminal, apis: dict, trouble: str, unusable: str = "") -> None:
         for words in capabilities.fit(self.spec, apis, trouble, capabilities.why_no_exactly_once(apis), unusable):
@@ -187,7 +201,8 @@ class ExternalCluster(Target):
     def _trim_plan(self, terminal: Terminal) -> None:
         s = self.spec
         s.plan_text, left_out = possible_part(s.plan_name, s.plan_text, s.min_faults, not self.why_no_links, self.affects_brokers)
-        s.faults = scenarios.fault_kinds(plans.parse(s.plan_text.encode(), s.plan_name).fields)
+        plan = plans.parse(s.plan_text.encode(), s.plan_name).fields
+        s.faults, s.steps = scenarios.fault_kinds(plan), [step["id"] for step in plan.get("steps", ()) if step["id"] in s.steps]
         for words in left_out:
             self.left_out.append(f"left out of the plan: {words}")
             terminal.line(f"  not supported: {words}")

@@ -21,10 +21,11 @@ class SshCluster(DisturbedCluster):
     name = "ssh"
     title = "a cluster on remote hosts"
     OPTIONS = (*DisturbedCluster.OPTIONS, "inventory")
+    dns_verbs = ()  # they would affect every program on the host
 
     def __init__(self, spec: Any):
         super().__init__(spec)
-        self._unproven: list[str] = []  # the hosts whose start command could not be tried
+        self._starts: dict[Member, str] = {}  # if the plan needs these commands
 
     @classmethod
     def add_options(cls, p: Any) -> None:
@@ -53,10 +54,8 @@ class SshCluster(DisturbedCluster):
             if not member.pid:
                 hint = "start the broker, set its `port` in the inventory, or run the agent as root with `python: sudo -n python3`"
                 raise OrdealError(f"{host.name}: the agent sees no process that listens on port {host.port}", hint)
-            if set(self.spec.faults) & {"proc.kill", "proc.restart", WIPE} and not member.agent.call(
-                "check_start", command=host.commands["start"]
-            ):
-                self._unproven.append(host.name)
+            if set(self.spec.faults) & {"proc.kill", "proc.restart", WIPE}:
+                self._starts[member] = host.commands["start"]
             return member
 
         members = dict(zip(in_parallel(connect, hosts), hosts, strict=True))
@@ -80,8 +79,12 @@ class SshCluster(DisturbedCluster):
                 )
 
     def agree(self, terminal: Terminal) -> None:
-        remark = f"The start command cannot be tried while the broker runs on {', '.join(sorted(self._unproven))}; a `unit` can."
-        consent.ask(self.spec, "these hosts", self.listing(), terminal, [remark] if self._unproven else [])
+        unproven = [m.name for m, start in self._starts.items() if not m.agent.call("check_start", command=start, may_run=False)]
+        remark = f"The start command cannot be tried while the broker runs on {', '.join(sorted(unproven))}; a `unit` can."
+        consent.ask(self.spec, "these hosts", self.listing(), terminal, [remark] if unproven else [])
+        for member, start in self._starts.items():
+            member.agent.call("check_start", command=start, may_run=True)
+            member.agent.call("require_running")  # of ZooKeeper and controllers too
 
 
 TARGET = SshCluster

@@ -16,7 +16,7 @@ def write(trial) -> None:
     load = {"name": s.workload, **layout.workload(s, trial.run_id, 1, trial.target.bootstrap()), "producers": s.producers, "consumers": s.consumers,
             "rate": s.rate, "acks": effective["acks"], "client_hosts": s.clients}
     logs = [trial.clients.file(host, "out.log") for host in trial.clients.workload_hosts]
-    notes = [*trial.target.notes, *(note for injector in trial.target.injectors for note in injector.notes())]
+    notes = [*trial.target.verdict_notes, *(note for injector in trial.target.injectors for note in injector.notes())]
     document = {
         "schema": 1, "run_id": trial.run_id, "name": s.name, "command": s.command, "world": "real", "promises": s.promises,
         "min_faults": s.min_faults, "required_faults": s.required, "effective": effective, "read_back": trial.read_back, "phases": trial.phases,

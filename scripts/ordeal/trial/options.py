@@ -20,6 +20,7 @@ from ordeal.config.spec import Spec as Spec
 from ordeal.errors import USAGE, OrdealError, meant, usage
 from ordeal.injection import command, security
 from ordeal.targets import consent
+from ordeal.targets.external import ExternalCluster
 from ordeal.trial import availability, until_checked
 
 CLUSTER_PROMISES = ("declared", "durable", "ordered", "idempotent", "exactly-once", "client")
@@ -32,7 +33,7 @@ PLAN_WORKLOAD, PLAN_CLUSTER = plan_keys("workload"), plan_keys("cluster")
 def add_trial_options(p) -> None:
     """Options without a default here have one in DEFAULTS; None means `not given`, so that a plan may decide."""
     targets.add_options(p, for_trials=True)
-    p.add_argument("--during", metavar="COMMAND", help="with --target external: run this shell command as the fault, such as a rolling update; the "
+    p.add_argument("--during", metavar="COMMAND", help="with --target external or kubernetes: run this shell command as a fault, such as a rolling update; the "
                         "trial lasts until it has exited")
     own = p.add_mutually_exclusive_group()
     own.add_argument("--like", metavar="TOPIC", help="on your own cluster: test with the replication factor and the settings of this topic")
@@ -94,7 +95,7 @@ def _plan(arguments, target) -> tuple[plans.Plan, declaration.App | None]:
     app = _app(arguments, plan)
     if app and has_default_faults and not (arguments.during or arguments.upgrade_to):
         return services.with_faults(plan, app), app
-    return plan, app
+    return command.added_to(plan) if arguments.during else plan, app
 
 
 def resolve(arguments) -> Spec:
@@ -109,6 +110,7 @@ def resolve(arguments) -> Spec:
     plan, plan_name = source.fields, source.name
     workload, cluster = plan.get("workload", {}), plan.get("cluster", {})
     _check_names(source)
+    keeps_settings = issubclass(targets.find(target), ExternalCluster)
     if app:
         workload = WORKLOAD_WITH_APP | workload
     work = workloads.find(arguments.workload or workload.get("name") or _usual_workload(arguments, workload))
@@ -118,12 +120,13 @@ def resolve(arguments) -> Spec:
         raise usage(f"only the log workload can run alongside an application, not {work.name}", "leave out --workload")
     chosen = DEFAULTS | targets.find(target).defaults | {k: v for k, v in work.defaults.items() if k in DEFAULTS and k != "workers"}
     chosen |= {PLAN_WORKLOAD[k]: v for k, v in workload.items() if k in PLAN_WORKLOAD}
-    chosen |= {PLAN_CLUSTER[k]: v for k, v in cluster.items() if k in PLAN_CLUSTER and (targets.find(target).controlled or k not in ("nodes", "durability"))}
+    chosen |= {PLAN_CLUSTER[k]: v for k, v in cluster.items() if k in PLAN_CLUSTER and not (keeps_settings and k in ("nodes", "durability"))}
     chosen |= {k: v for k, v in vars(arguments).items() if k in DEFAULTS and v is not None and not (app and k == "rate")}
     time_s = source.time_s if source.time_s is not None and arguments.time is None else seconds_of(str(chosen["time"]))
     seed = arguments.seed if arguments.seed is not None else plan.get("seed")
     # Brokers that run already keep their settings.
-    settings = dict(workloads.TRANSACTIONS if app else work.brokers) | group_protocol.broker_settings(workload) | cluster.get("config", {}) if targets.find(target).controlled else {}
+    settings = dict(workloads.TRANSACTIONS if app else work.brokers) | group_protocol.broker_settings(workload) if targets.find(target).controlled else {}
+    settings |= {} if keeps_settings else cluster.get("config", {})
     confinement.check_broker_settings(settings, f"plan {plan_name}")
     settings |= dict(map(setting, arguments.settings))
     nodes, acks = int(chosen["nodes"]), str(chosen["acks"])
@@ -304,7 +307,6 @@ def _check(spec: Spec, arguments) -> None:
              ("", bool(spec.upgrade_to) or "node.upgrade" not in spec.all_faults, f"plan {spec.plan_name}: node.upgrade needs a second build; add --upgrade-to"),
              ("", not spec.upgrade_to or "node.upgrade" in spec.all_faults, f"--upgrade-to: plan {spec.plan_name} has no node.upgrade; leave out --plan, or add that fault"),
              ("", "during" in spec.target_options or command.VERB not in spec.all_faults, f"plan {spec.plan_name}: {command.VERB} needs --during COMMAND"),
-             ("", "during" not in spec.target_options or command.VERB in spec.all_faults, f"--during: plan {spec.plan_name} has no {command.VERB}; leave out --plan, or add that fault"),
              ("time", 1 <= spec.time_s <= 86400, "--time must be 1s to 24h"),
              ("seed", 0 <= spec.seed < 18 * 10**15, "--seed must be at least 0 and less than 18,000,000,000,000,000"),  # workloads get seed * 1000 + host
              ("", not any("\n" in key + value for key, value in spec.settings.items()), "--set: a setting cannot contain a line break"),

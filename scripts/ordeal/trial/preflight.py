@@ -27,6 +27,9 @@ def check_target(spec: Spec, target: Target) -> None:
         for verb in fnmatch.filter(spec.all_faults, pattern):
             cause = f"{verb} is not supported with {target.title}: {reason}"
             raise usage(f"plan {spec.plan_name}: {cause}", "use another plan or another --target")
+    for verb in set(spec.all_faults) - {verb for injector in target.injectors for verb in injector.verbs}:
+        if needed := {"pod": "kubernetes", "dns": "docker or kubernetes"}.get(verb.partition(".")[0]):
+            raise usage(f"plan {spec.plan_name}: {verb} is not supported with {target.title}", f"use --target {needed}")
     if spec.needs_zookeeper and target.controllers != "zookeeper":
         cause = f"it has the role zookeeper, but {target.title} does not use ZooKeeper here"
         raise usage(f"plan {spec.plan_name}: {cause}", "use --target kafka with a release before 4.0 and --kafka-mode zookeeper")

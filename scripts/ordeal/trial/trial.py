@@ -171,6 +171,7 @@ class Trial:
             "partitions": {topic["name"]: topic.get("partitions", TOPIC_PARTITIONS) for topic in topics},
             **machines.setup_fields(target, self.folder, self.clients, self.app.instances if self.app else None),
             "controllers": target.controllers,
+            "permitted": target.permitted_requests,
             "delegated": [verb for injector in target.injectors for verb in injector.verbs],
             **{name: value for injector in target.injectors for name, value in injector.setup_fields(self.folder).items()},
             "mover": [str(paths.binary("ordeal-workload")), "move", target.bootstrap()],
@@ -296,6 +297,10 @@ class Trial:
         monitor, limit, began = self.monitor, self.target.converge_s, time.monotonic()
         if not left_down and not self.target.traces:  # a dead broker stays in the ISR until its session ends, so it must also respond
             self._wait_for_responses(began + limit)
+            if self.target.has_lost_topic():
+                self.unmet.append("the cluster has lost the trial's topic")
+                self.terminal.phase("heal", self.unmet[-1])
+                return
         monitor.wait_while(monitor.nemesis.send("converge", timeout_ms=limit * 1000), "heal", "waiting for full ISRs", limit + 10)
         healed = "all links open" if self.target.controlled or self.target.only_for_trials else "all clients resumed"
         self.terminal.phase("heal", f"{healed}, verified · ISR full after {seconds(time.monotonic() - began)}")

@@ -1,4 +1,3 @@
-import os
 import shutil
 
 import kafka_image
@@ -19,10 +18,11 @@ def docker():
     engine.stop()
 
 
-@pytest.fixture
-def client(docker, monkeypatch):
-    monkeypatch.setenv("DOCKER_HOST", docker["DOCKER_HOST"])
-    return containers.Docker()
+@pytest.fixture(scope="module")
+def client(docker):
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("DOCKER_HOST", docker["DOCKER_HOST"])
+        yield containers.Docker()
 
 
 @pytest.fixture
@@ -40,6 +40,4 @@ def image(client):
 
 @pytest.fixture
 def kafka(image, client, tmp_path_factory):
-    if client.run("image", "inspect", kafka_image.TAG, check=False).returncode:
-        kafka_image.build(tmp_path_factory.mktemp("kafka"), image, os.environ)
-    return kafka_image.TAG
+    return kafka_image.build(tmp_path_factory.mktemp("kafka"), image, client)

@@ -1,8 +1,6 @@
-"""A single-node Kubernetes cluster in namespaces of its own: etcd, the API server, containerd and a kubelet.
+"""A single-node Kubernetes cluster in namespaces of its own, with its controllers and CoreDNS, but without kube-proxy."""
 
-It has no scheduler, controllers or DNS, so pods name their node, and get their peers' names as host aliases.
-"""
-
+import contextlib
 import json
 import shutil
 import subprocess
@@ -10,9 +8,22 @@ import sys
 import sysconfig
 from pathlib import Path
 
+import pytest
 from harness import command, environment, until
 
-PROGRAMS = ("etcd", "kube-apiserver", "kubelet", "kubectl", "containerd", "ctr", "nft", "ss")
+PROGRAMS = (
+    "etcd",
+    "kube-apiserver",
+    "kube-controller-manager",
+    "kube-scheduler",
+    "coredns",
+    "kubelet",
+    "kubectl",
+    "containerd",
+    "ctr",
+    "nft",
+    "ss",
+)
 CNI = Path("/usr/lib/cni")
 NODE, ADDRESS, PODS = "node", "10.80.0.1", "10.81.0"
 AGENT_IMAGE, PAUSE_IMAGE = "ordeal-test-agent:1", "ordeal-test-pause:1"
@@ -34,16 +45,27 @@ kube-apiserver --etcd-servers http://127.0.0.1:2379 --cert-dir certificates --to
   --kubelet-preferred-address-types InternalIP >apiserver.log 2>&1 &
 until ctr version; do sleep 0.2; done
 ctr --namespace k8s.io images import images.tar
+until kubectl --kubeconfig kubeconfig get --raw /readyz; do sleep 0.5; done
+for part in controller-manager scheduler; do kube-$part --kubeconfig kubeconfig --leader-elect=false --secure-port 0 >$part.log 2>&1 & done
+coredns >coredns.log 2>&1 &
 kubelet --config kubelet.json --kubeconfig kubeconfig --hostname-override {NODE} --node-ip {ADDRESS} >kubelet.log 2>&1 &
 cat
 """
 
 
-def missing():
-    return [name for name in PROGRAMS if not shutil.which(name)] + ([] if CNI.is_dir() else ["containernetworking-plugins"])
+@contextlib.contextmanager
+def started(docker, directory, base, *images):
+    if missing := [name for name in PROGRAMS if not shutil.which(name)] + ([] if CNI.is_dir() else ["containernetworking-plugins"]):
+        pytest.skip(
+            f"{', '.join(missing)} not found; conda-forge has kubernetes-server, kubernetes-node, kubernetes-client, coredns and etcd"
+        )
+    build_images(docker, directory, base, images)
+    with contextlib.closing(Node(directory)) as node:
+        node.wait_until_ready()
+        yield node
 
 
-def build_images(docker, directory, base):
+def build_images(docker, directory, base, others):
     """`base` has a shell and the C library."""
     root, python = directory / "root", Path(sys.executable).resolve()
     library = Path(sysconfig.get_path("stdlib"))
@@ -58,14 +80,13 @@ def build_images(docker, directory, base):
     for tag, lines in ((AGENT_IMAGE, agent), (PAUSE_IMAGE, 'ENTRYPOINT ["sleep", "1d"]')):
         (directory / "Dockerfile").write_text(f"FROM {base}\n{lines}\n")
         docker.run("build", "--network", "none", "--tag", tag, str(directory))
-    docker.run("save", "--output", str(directory / "images.tar"), base, AGENT_IMAGE, PAUSE_IMAGE)
+    docker.run("save", "--output", str(directory / "images.tar"), base, *others, AGENT_IMAGE, PAUSE_IMAGE)
     docker.run("image", "rm", AGENT_IMAGE, PAUSE_IMAGE)
 
 
 class Node:
-    def __init__(self, docker, directory, image):
+    def __init__(self, directory):
         self.directory = directory
-        build_images(docker, directory, image)
         self._configure()
         namespaces = ["unshare", "--net", "--mount", "--pid", "--kill-child", "--mount-proc"]
         with (directory / "start.log").open("w") as log:
@@ -75,6 +96,7 @@ class Node:
         bridge = {"type": "bridge", "bridge": "pods", "isDefaultGateway": True, "ipam": {"type": "host-local", "subnet": f"{PODS}.0/24"}}
         files = {
             "tokens": "secret,admin,admin,system:masters\n",
+            "Corefile": ". {\n kubernetes cluster.local in-addr.arpa {\n kubeconfig kubeconfig test\n }\n}\n",
             "containerd.toml": f"""
                 version = 2
                 root = "{self.directory}/containerd"
@@ -104,6 +126,8 @@ class Node:
                 "localStorageCapacityIsolation": False,
                 "makeIPTablesUtilChains": False,
                 "resolvConf": "",
+                "clusterDNS": [ADDRESS],
+                "clusterDomain": "cluster.local",
                 "featureGates": {"KubeletCrashLoopBackOffMax": True},
                 "crashLoopBackOff": {"maxContainerRestartPeriod": "10s"},
             },
@@ -129,8 +153,18 @@ class Node:
         spec = {"nodeName": NODE, "dnsPolicy": "Default", "containers": [container], "hostAliases": aliases}
         spec |= {"hostname": name, "subdomain": "brokers", "volumes": [{"name": "data", "emptyDir": {}}]}
         pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name, "labels": labels}, "spec": spec}
-        self.run("kubectl", "create", "--filename=-", input=json.dumps(pod), check=True)
+        self.create(pod)
         self.run("kubectl", "wait", "--for=condition=Ready", "--timeout=60s", f"pod/{name}", check=True)
+
+    def create(self, *objects):
+        done = self.run("kubectl", "create", "--filename=-", input="\n".join(map(json.dumps, objects)))
+        assert done.returncode == 0, done.stderr
+
+    def outside(self):
+        """Returns a prefix that runs a command in a new network, which has a route to the API server but none to the pods."""
+        link = f"ip link add eth0 up type veth peer name out$$ netns {self._holder.pid}; ip address add 10.80.0.2/24 dev eth0"
+        script = f'{link}; ip link set lo up; {" ".join(self.enter())} ip link set out$$ up master uplink; exec "$@"'
+        return "unshare", "--net", "sh", "-ec", script, "sh"
 
     def pods(self):
         return {pod["metadata"]["name"]: pod for pod in json.loads(self.run("kubectl", "get", "pods", "--output=json").stdout)["items"]}
@@ -141,8 +175,8 @@ class Node:
             argv, stdin=subprocess.DEVNULL, stdout=-1, stderr=-1, text=True, env=environment(runs), start_new_session=True
         )
 
-    def ordeal(self, runs, *arguments):
-        return self.run(*command(*arguments), env=environment(runs), stdin=subprocess.DEVNULL)
+    def ordeal(self, runs, *arguments, prefix=()):
+        return self.run(*prefix, *command(*arguments), env=environment(runs), stdin=subprocess.DEVNULL)
 
     def close(self):
         """The first process exits, which ends all others in its PID namespace."""

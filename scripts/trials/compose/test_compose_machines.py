@@ -50,7 +50,8 @@ def test_apache_kafka_loses_records_in_a_power_cut_unless_it_syncs(kafka, tmp_pa
 
 
 def test_apache_kafka_is_restarted_after_its_disk_has_failed(kafka, tmp_path):
-    steps = one_after_another({"clock.jump": {"offset": "60s"}, "disk.eio": {"path": ".log"}}, on="host(kafka-1)", hold="8s")
+    """Kafka does not always notice a single failed operation."""
+    steps = one_after_another({"clock.jump": {"offset": "60s"}, "disk.eio": {"path": ".log", "count": 100}}, on="host(kafka-1)", hold="8s")
     done = ordeal(tmp_path, "run", *compose_file(tmp_path, kafka), *write_plan(tmp_path, steps), "--time", "25s", *LIGHT, timeout_s=900)
     assert done.returncode == 0 and "had exited" in healed(tmp_path)["disk.eio"], told(done)
 

@@ -1,13 +1,45 @@
 """Compose files in common shapes get a verdict without options that describe the cluster."""
 
 import json
+import shutil
+from pathlib import Path
 
+import kafka_image
 import pytest
 from compose_files import compose_file, kafka_variables, settings_of
 from harness import UNTIL_CHECKED, ordeal, told, verdict
 from user_clusters import LIGHT, healed, one_after_another, write_plan
 
 pytestmark = [pytest.mark.long, pytest.mark.usefixtures("compose")]
+SHAPES = Path(__file__).with_name("shapes")
+
+
+@pytest.fixture
+def run_shape(client, image, kafka, tmp_path):
+    def run(name, *options):
+        project = shutil.copytree(SHAPES, tmp_path / "project")
+        tag = kafka_image.build(tmp_path / "image", image, client, kafka_image.ZOOKEEPER_TAG) if "zookeeper" in name else kafka
+        (project / ".env").write_text(f"KAFKA_IMAGE={tag}\nORDEAL_IMAGE={image}\n")
+        (project / "data").mkdir()
+        (project / "data").chmod(0o777)
+        done = ordeal(tmp_path, "run", "--target", "docker", "--compose", str(project / f"{name}.yaml"), "--yes", *options, timeout_s=900)
+        # After a kill, Kafka can reject a retried batch that it has. The duplicates that follow cannot be attributed without traces.
+        rejected = any("OutOfOrderSequenceException" in log.read_text() for log in tmp_path.glob("latest/nodes/*/broker.log"))
+        assert done.returncode == 0 or (rejected and "UNKNOWN  inconclusive: duplicate could not be decided" in done.stdout), told(done)
+        assert healed(tmp_path) and not any((project / "data").iterdir()), told(done)
+
+    return run
+
+
+@pytest.mark.parametrize("name", sorted(file.stem for file in SHAPES.glob("*.yaml")))
+def test_a_common_shape_passes_with_default_settings(run_shape, name):
+    run_shape(name)
+
+
+def test_the_role_zookeeper_selects_the_servers_that_the_brokers_use(run_shape, tmp_path):
+    plan = write_plan(tmp_path, one_after_another({"proc.pause": {}}, "zookeeper"))
+    run_shape("zookeeper-platform", *plan, *UNTIL_CHECKED, *LIGHT)
+    assert "(zk)" in healed(tmp_path)["proc.pause"] and "registry" not in healed(tmp_path)["proc.pause"]
 
 
 def single_broker(directory, image, advertised, others=None):

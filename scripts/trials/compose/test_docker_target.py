@@ -7,7 +7,7 @@ import sys
 import pytest
 from compose_files import compose_file, kafka_variables
 from harness import UNTIL_CHECKED, ordeal, row, start, told, until, verdict
-from user_clusters import LIGHT, LINK_FAULTS, PROCESS_FAULTS, healed, kill_during_fault, one_after_another, write_plan
+from user_clusters import DNS_FAULTS, LIGHT, LINK_FAULTS, PROCESS_FAULTS, healed, kill_during_fault, one_after_another, write_plan
 
 from ordeal.testbed import projects
 
@@ -28,10 +28,10 @@ def test_every_fault_reaches_the_containers(image, tmp_path, published):
         "store": {"image": image, "init": True, "entrypoint": ["sleep", "1d"]},
         "task": {"image": image, "entrypoint": ["sleep", "28"]},
     }
-    faults = PROCESS_FAULTS | LINK_FAULTS
+    faults = DNS_FAULTS | PROCESS_FAULTS | LINK_FAULTS
     steps = [*one_after_another(faults), {"id": "other", "when": "1s", "do": "proc.kill", "on": "host(store)", "hold": "1s"}]
     done = ordeal(
-        tmp_path, "run", *compose_file(tmp_path, image, published, others=other), *write_plan(tmp_path, steps), "--time", "40s", *LIGHT
+        tmp_path, "run", *compose_file(tmp_path, image, published, others=other), *write_plan(tmp_path, steps), "--time", "50s", *LIGHT
     )
     assert done.returncode == 0, told(done)
     assert healed(tmp_path).keys() == {*faults, "other"} and "n91 (store)" in healed(tmp_path)["other"]
@@ -113,3 +113,18 @@ def test_a_broker_of_another_vendor_gets_a_verdict(image, tmp_path):
     target = ("--target", "docker", "--compose", str(tmp_path / "compose.yaml"), "--rf", "1", "--min-isr", "1", "--client", "native")
     done = ordeal(tmp_path, "run", *target, *write_plan(tmp_path, one_after_another({"proc.pause": {}}, "all")), "--time", "8s", *LIGHT)
     assert done.returncode in (0, 1) and verdict(tmp_path)["counts"]["sends_ok"] > 100 and healed(tmp_path), told(done)
+
+
+@pytest.mark.long
+def test_administrative_faults_change_only_the_topics_of_the_trial(image, tmp_path):
+    change = {"set": {"index.interval.bytes": 512}}
+    steps = one_after_another({"topic.set": change, "partition.add": {}, "clients.pause": {}, "partition.move": {}})
+    for step in steps[:3]:
+        del step["on"]
+    steps += [
+        {"id": "foreign", "when": {"after": "topic.set"}, "do": "topic.set", "params": change | {"topic": "orders"}, "hold": "0s"},
+        {"id": "voters", "do": "quorum.voters", "on": "n1", "params": {"change": "remove"}},
+    ]
+    done = ordeal(tmp_path, "run", *compose_file(tmp_path, image), *write_plan(tmp_path, steps), *UNTIL_CHECKED, *LIGHT)
+    assert done.returncode == 0 and len(healed(tmp_path)) == 4 and "not supported: step voters" in done.stdout, told(done)
+    assert "only the trial's own topics" in (tmp_path / "latest" / "faults.jsonl").read_text()

@@ -1,7 +1,5 @@
 """Trials of brokers in the pods of a real Kubernetes node."""
 
-import contextlib
-
 import kubernetes_node
 import pytest
 from harness import row, told, until, verdict
@@ -33,15 +31,9 @@ def broker(node, image):
 
 
 @pytest.fixture(scope="module")
-def node(docker, tmp_path_factory):
-    if missing := kubernetes_node.missing():
-        pytest.skip(f"{', '.join(missing)} not found; conda-forge has kubernetes-server, kubernetes-node, kubernetes-client and etcd")
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setenv("DOCKER_HOST", docker["DOCKER_HOST"])
-        image = containers.broker_image(containers.Docker(), Terminal())
-        started = kubernetes_node.Node(containers.Docker(), tmp_path_factory.mktemp("node"), image)
-    with contextlib.closing(started):
-        started.wait_until_ready()
+def node(client, tmp_path_factory):
+    image = containers.broker_image(client, Terminal())
+    with kubernetes_node.started(client, tmp_path_factory.mktemp("node"), image) as started:
         aliases = [{"ip": f"{PODS}.{number}", "hostnames": [name]} for number, name in enumerate(NAMES, 2)]
         for number in range(3):
             started.add_pod(f"kafka-{number}", {"app": "kafka", "id": str(number)}, broker(number, image), aliases)
@@ -88,6 +80,8 @@ def test_the_agents_heal_and_leave_when_the_harness_is_killed(node, tmp_path, ve
     [
         (["app=kafka", "--dry-run"], 0, "default/kafka-2 (container kafka)"),
         (["app=kafka"], 64, "add --yes"),
+        (["app=kafka", "--during", "true", "--dry-run"], 0, "do: command.run"),
+        (["app=kafka", "--plan", "pods", "--yes"], 64, "no controller would create the pod kafka-0 again"),
         (["app=absent", "--yes"], 64, "no running pod matches"),
         (["id=0", "--yes", "--bootstrap", f"{ADDRESS}:30000"], 64, "matches none of the pods"),
     ],

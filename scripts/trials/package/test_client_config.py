@@ -26,6 +26,7 @@ FORMS = {
     "variable": JAVA.replace('"pw"', '"${p:PASSWORD}"') + PROVIDER.format("EnvVar") + "# ${p:ABSENT}\n",
     "repeated key": "security.protocol=SSL\n" + JAVA,
     "both clients": JAVA + "ssl.ca.location=ca.pem\n",
+    "parts of both clients": LOGIN + "ssl.ca.location=ca.pem\n",
     "directory": "security.protocol=SASL_SSL\nsasl.mechanisms=PLAIN\nsasl.username=a\nsasl.password=pw\nssl.ca.location=.\n",
     "CR": JAVA.replace("\n", "\r"),
 }

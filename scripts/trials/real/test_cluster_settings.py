@@ -34,7 +34,7 @@ def fitted(broker, directory, more=""):
 
 def test_weaker_defaults_and_topics_are_named(weak, tmp_path):
     target = fitted(weak, tmp_path)
-    defaults, topics = target.notes
+    defaults, topics = target.verdict_notes
     assert (target.spec.rf, target.spec.min_isr) == (2, 2) and "weaker (1 replica, min.insync.replicas=1)" in defaults
     assert "__consumer_offsets (1 replica" in topics and f"orders (min.insync.replicas=1, {survey.UNCLEAN}=true)" in topics
     assert any("topic orders" in line for line in target.not_covered())
@@ -71,4 +71,4 @@ def test_missing_rights_are_named_before_the_trial(built, tmp_path):
             error = f"{denied}_AUTHORIZATION_FAILED"
             until(lambda error=error: error in ordeal(tmp_path, *command, "--promise", "exactly-once").stderr, 30, error)
         target = fitted(broker, tmp_path, f"--client-config {tmp_path / 'bob'}")
-        assert target.spec.workload == "log" and error in target.notes[-1]
+        assert (target.spec.workload, target.spec.order) == ("full", "at-least-once") and error in target.verdict_notes[-1]

@@ -8,13 +8,15 @@ import sys
 
 import pytest
 from cluster import Cluster, free_ports
-from harness import ordeal, row, told, until, verdict
+from harness import UNTIL_CHECKED, ordeal, row, told, until, verdict
 from proxy import APIS, Proxy
 
 from ordeal.commands.conform import UNSUPPORTED_VERSION
 from ordeal.kafka import codec
+from ordeal.targets import capabilities
 
 SUPPORTED = {"ApiVersions", "Metadata", "Produce", "Fetch", "ListOffsets", "CreateTopics", "DeleteTopics", "OffsetForLeaderEpoch"}
+OPTIONAL = ("OffsetForLeaderEpoch", "DescribeConfigs", "DescribeGroups", "DescribeQuorum", "DescribeCluster", "DescribeProducers")
 ALONE = ("--rf", "1", "--min-isr", "1", "--plan", "none", "--time", "2s", "--rate", "300")
 
 
@@ -31,13 +33,19 @@ def records_only(api, version, body):
     return codec.encode(api.response, version, {"ApiKeys": listed})
 
 
-@pytest.fixture(scope="module")
-def partial(tmp_path_factory):
-    with contextlib.closing(Proxy(lambda: socket.create_connection(("127.0.0.1", cluster.client_ports[0])), records_only)) as proxy:
+@contextlib.contextmanager
+def behind_proxy(directory, change):
+    with contextlib.closing(Proxy(lambda: socket.create_connection(("127.0.0.1", cluster.client_ports[0])), change)) as proxy:
         address = f"127.0.0.1:{proxy.address[1]}"
-        cluster = Cluster(tmp_path_factory.mktemp("partial"), 1, {"advertised.listeners": f"CLIENT://{address}"}).start()
+        cluster = Cluster(directory, 1, {"advertised.listeners": f"CLIENT://{address}"}).start()
         yield "--target", "external", "--bootstrap", address
         cluster.stop()
+
+
+@pytest.fixture(scope="module")
+def partial(tmp_path_factory):
+    with behind_proxy(tmp_path_factory.mktemp("partial"), records_only) as target:
+        yield target
 
 
 def not_covered(runs):
@@ -97,3 +105,20 @@ def test_tansu_is_checked_although_librdkafka_cannot_talk_to_it(tansu, tmp_path)
     assert "DescribeConfigs" in not_covered(tmp_path)
     if subprocess.check_output(["pkg-config", "--modversion", "rdkafka"], text=True).strip() == "2.0.2":  # version 2.16 can talk to Tansu
         assert "librdkafka 2.0.2 cannot connect to this cluster" in not_covered(tmp_path)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("missing", sorted({*capabilities.RECORDS, *capabilities.TRANSACTIONS, *OPTIONAL}))
+def test_no_missing_api_crashes_a_client(missing, tmp_path):
+    def without(api, version, body):
+        if api.name != "ApiVersions":
+            return None if api.name == missing else body
+        listed = [one for one in codec.decode(api.response, version, body)["ApiKeys"] if APIS[one["ApiKey"]].name != missing]
+        return codec.encode(api.response, version, {"ApiKeys": listed})
+
+    with behind_proxy(tmp_path / "cluster", without) as target:
+        done = ordeal(tmp_path, "run", *target, *ALONE, *UNTIL_CHECKED)
+    if missing in capabilities.RECORDS:
+        assert done.returncode == 3 and f"does not support {missing}" in done.stderr, told(done)
+    else:
+        assert done.returncode == 0, told(done)

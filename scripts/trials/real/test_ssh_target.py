@@ -138,8 +138,9 @@ def test_the_default_plan_passes_over_ssh(tmp_path_factory, tmp_path, broker, ti
 def test_a_start_command_that_cannot_work_is_found_before_any_fault(tmp_path, start):
     (tmp_path / "systemctl").symlink_to("/bin/false")
     with pytest.raises(Failure, match="could not be started again"):
-        check_start(start.format(tmp_path))
-    assert not check_start(f'cd {tmp_path} && exec "$HOME/start"') and not check_start("A='b c' start")
+        check_start(start.format(tmp_path), True)
+    assert not check_start(f'cd {tmp_path} && exec "$HOME/start"', True) and not check_start("A='b c' start", True)
+    assert check_start("/absent/systemctl start kafka", may_run=False)
 
 
 @pytest.mark.long
@@ -157,3 +158,13 @@ def test_a_broker_that_stays_down_is_reported_first_and_no_other_is_killed(tmp_p
         done = hosts.ordeal(tmp_path, "run", *hosts.inventory(start="false"), *write_plan(tmp_path, steps), "--time", "12s", *LIGHT)
         assert done.returncode == 2 and done.stderr.lstrip().startswith("ACTION NEEDED"), told(done)
         assert done.stderr.count("start its broker with: false") == 1 and "every fault was healed" not in done.stdout, told(done)
+
+
+@pytest.mark.long
+def test_a_stop_command_that_fails_leaves_the_broker_running(hosts, tmp_path):
+    plan = write_plan(tmp_path, one_after_another({"proc.restart": {"timeout": "1s"}}, "n1"))
+    listener = "ss --no-header --listening --tcp --processes 'sport = :9092' | grep -o 'pid=[0-9]*'"
+    before = hosts.run(hosts.names[1], listener)
+    done = hosts.ordeal(tmp_path, "run", *hosts.inventory(stop="false"), *plan, "--time", "5s", *LIGHT)
+    assert done.returncode == 2 and "the broker was left running" in done.stdout, told(done)
+    assert hosts.run(hosts.names[1], listener) == before

@@ -46,13 +46,14 @@ class ComposeFiles:
 
     def resolve(self, profiles: Sequence[str]) -> Model:
         """If only a profile has brokers, that one is enabled by default."""
-        model = self._model(profiles or os.environ.get("COMPOSE_PROFILES", "").replace(",", " ").split())
+        enabled = os.environ.get("COMPOSE_PROFILES", "").replace(",", " ").split()
+        model = self._model(profiles or enabled)
         if not profiles and _has_broker(model):
             return model
         known = self._config("config", "--profiles").split()
         for profile in set(profiles) - {*known, "*"}:
             raise usage(f"the Compose file has no profile {profile}{meant(profile, known)}")
-        if profiles:
+        if profiles or set(enabled) & {*known, "*"}:
             return model
         every = {name: self._model([name]) for name in known}
         offered = {name: one for name, one in every.items() if _has_broker(one)} or ({} if model["services"] else every)

@@ -2,6 +2,7 @@
 
 import json
 import os
+import time
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -29,12 +30,13 @@ class Project:
             self._networks = Networks(self.model)
         except ValueError as error:
             raise usage(f"--compose {files[0]}: an address is not valid: {error}") from error
-        self._mounts = Mounts(self.model, docker, self._directory / "mounts")
+        self._mounts = Mounts(self.model, docker, self._directory / f"mounts-{time.monotonic_ns()}")
         self.shared = [*self._networks.shared, *self._mounts.shared, *services.isolate(self.model["services"], docker, self.name)]
 
     def description(self) -> list[str]:
+        own = "networks, volumes and names" if self._networks.shared else "networks, volumes, names and ports"
         return [
-            "They get their own networks, volumes, names and ports, but can connect to any outside address in their settings.",
+            f"They get their own {own}, but can connect to any outside address in their settings.",
             *(f"The external network {name} is replaced, so its other containers cannot be reached." for name in self._networks.replaced),
             *(f"They write to a copy of {path}." for path in self._mounts.copied),
             *(f"Warning: {file} is not used; add it with another --compose." for file in self._files.unused_overrides()),
@@ -51,7 +53,7 @@ class Project:
         self._files.run(HARNESS, problem, f"--file={file}", *arguments)
 
     def start(self, without: str = "") -> None:
-        self._directory.mkdir(mode=0o700, parents=True)  # the model may contain secrets
+        self._directory.mkdir(mode=0o700, parents=True, exist_ok=True)  # it has secrets; an earlier trial may have left root's files
         self._mounts.copy()
         self._run("the project did not start", "up", "--detach", *(["--scale", f"{without}=0"] if without else []))
 
