@@ -34,8 +34,10 @@ class StaleResponses final : public Causes {
     if (rejected_.empty()) index_rejected();
     const Send& send = index.sends[anomaly.value];
     const Rejected record = rejected_[anomaly.value];
-    Allowance* deposed = of_leader(anomaly, send.invoke_ns, end_of(send), kNoEpoch,
-                                   record.written_in == kNoEpoch ? INT32_MAX : record.written_in - 1);
+    Allowance* deposed = has_one_candidate(partition_of(anomaly).name)
+                             ? nullptr
+                             : of_leader(anomaly, send.invoke_ns, end_of(send), kNoEpoch,
+                                         record.written_in == kNoEpoch ? INT32_MAX : record.written_in - 1);
     if (deposed != nullptr || !record.after_unacknowledged || !evidence.troubled_between(send.invoke_ns, end_of(send)))
       return deposed;
     return stored(
@@ -43,6 +45,14 @@ class StaleResponses final : public Causes {
          .cause = "the previous batch was not acknowledged, so the broker that rejected this one may have lacked it",
          .observed = false,
          .where = partition_of(anomaly).name});
+  }
+
+  // If one broker has always been the whole ISR, no other can have led, even in an epoch that the watcher missed.
+  [[nodiscard]] bool has_one_candidate(const TopicPartition& name) const {
+    const std::vector<IsrState>& states = evidence.story(name).isr;
+    return !settings.unclean && !states.empty() && std::ranges::all_of(states, [&](const IsrState& state) {
+      return state.isr.size() == 1 && state.isr == states.front().isr;
+    });
   }
 
   void index_rejected() {

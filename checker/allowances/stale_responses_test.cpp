@@ -53,6 +53,18 @@ TEST_CASE("a rejection behind an unacknowledged batch is undecided, but only dur
   CHECK(rejected(false, {}) == "violated");
 }
 
+TEST_CASE("a missed leader epoch leaves a rejection undecided, unless only one broker can have led") {
+  const auto rejected = [](const char* isr) {
+    Context context = with_fault({}, "proc.kill", 1);
+    context.traces = {leader(1, 1, 0, isr), leader(2, 1, 2, isr), {2, 1, "trace.dropped", {{"count", 1}}}};
+    Script script;
+    script.later(1).invoke(0).info(0, 0, 1, {"OUT_OF_ORDER_SEQUENCE_NUMBER", 45, "", false, ""});
+    return ruling(script.audit({{0, 0}}, 1, true, 0, 0, 0).judge(context), "duplicate");
+  };
+  CHECK(rejected("1,2") == "unknown");
+  CHECK(rejected("1") == "violated");
+}
+
 TEST_CASE("an old committed offset needs a deposed coordinator at that time") {
   const auto old_offset = [](std::int64_t at_s, const Context& context) {
     TxnScript script;

@@ -36,7 +36,7 @@ class UserCommand(Injector):
         self._command, self._await_end, self._is_attributed = command, await_end, is_alone
         self._log = Path()
         self._child: subprocess.Popen[bytes] | None = None
-        self._active = False
+        self._active = self._healing = False
         self._partitions: dict[tuple[str, int], tuple[int, set[str]]] = {}  # the leader and the ISR
         self._seen = {"leader change": 0, "ISR shrink": 0, "broker outage": 0}
 
@@ -53,6 +53,7 @@ class UserCommand(Injector):
 
     def heal(self, fault: Fault) -> str:
         assert self._child
+        self._healing = True
         try:
             if code := self._child.wait():
                 raise OrdealError(f"the command of --during exited with code {code}; its output is in {paths.shown(self._log)}")
@@ -66,7 +67,7 @@ class UserCommand(Injector):
                 time.sleep(0.1)
             return "the command exited with 0 after " + ", ".join(count(times, what) for what, times in self._seen.items() if times)
         finally:
-            self._active = False
+            self._active = self._healing = False
 
     def observe(self, trace_event: dict[str, Any]) -> None:
         kind = trace_event.get("k")
@@ -83,7 +84,8 @@ class UserCommand(Injector):
         )
 
     def extends_trial(self) -> bool:
-        return self._active
+        """A step without `hold` is healed only when the trial ends."""
+        return self._healing or bool(self._child and self._child.poll() is None)
 
     def close(self) -> None:
         if self._child and self._child.poll() is None:

@@ -56,7 +56,7 @@ class MemberLinks(Injector):
         except OrdealError as error:
             self._poll()
             if replaced := [member.name for member in self._members if member.replacing]:
-                raise Superseded(f"{', '.join(replaced)} is being replaced: {error.message}") from error
+                raise Superseded(f"during the replacement of {' and '.join(replaced)}: {error.message}") from error
             raise
 
     def call(self, member: Member, command: str, **arguments: object) -> Any:

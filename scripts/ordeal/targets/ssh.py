@@ -79,10 +79,11 @@ class SshCluster(DisturbedCluster):
                 )
 
     def agree(self, terminal: Terminal) -> None:
-        unproven = [m.name for m, start in self._starts.items() if not m.agent.call("check_start", command=start, may_run=False)]
+        starts = {member: start for member, start in self._starts.items() if member in self.members}
+        unproven = [m.name for m, start in starts.items() if not m.agent.call("check_start", command=start, may_run=False)]
         remark = f"The start command cannot be tried while the broker runs on {', '.join(sorted(unproven))}; a `unit` can."
         consent.ask(self.spec, "these hosts", self.listing(), terminal, [remark] if unproven else [])
-        for member, start in self._starts.items():
+        for member, start in starts.items():
             member.agent.call("check_start", command=start, may_run=True)
             member.agent.call("require_running")  # of ZooKeeper and controllers too
 

@@ -69,6 +69,8 @@ class Pod:
         """The pods of a Deployment get new names, which end in a hash of the template and a random suffix."""
         if self.controller == old.controller == "ReplicaSet":
             return self.name.rsplit("-", 2)[0] == old.name.rsplit("-", 2)[0]
+        if self.controller == old.controller == "DaemonSet":
+            return len({(pod.name.rpartition("-")[0], pod.fields["spec"].get("nodeName")) for pod in (self, old)}) == 1
         return self.name == old.name
 
     def next_back_off_s(self, now: float) -> int:

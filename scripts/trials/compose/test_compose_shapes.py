@@ -7,7 +7,7 @@ from pathlib import Path
 import kafka_image
 import pytest
 from compose_files import compose_file, kafka_variables, settings_of
-from harness import UNTIL_CHECKED, ordeal, told, verdict
+from harness import UNTIL_CHECKED, ordeal, row, told, verdict
 from user_clusters import LIGHT, healed, one_after_another, write_plan
 
 pytestmark = [pytest.mark.long, pytest.mark.usefixtures("compose")]
@@ -23,16 +23,18 @@ def run_shape(client, image, kafka, tmp_path):
         (project / "data").mkdir()
         (project / "data").chmod(0o777)
         done = ordeal(tmp_path, "run", "--target", "docker", "--compose", str(project / f"{name}.yaml"), "--yes", *options, timeout_s=900)
-        # After a kill, Kafka can reject a retried batch that it has. The duplicates that follow cannot be attributed without traces.
+        # After a kill, Kafka can reject a retried batch that it has. The client then duplicates it (docs/guides/cluster.md).
         rejected = any("OutOfOrderSequenceException" in log.read_text() for log in tmp_path.glob("latest/nodes/*/broker.log"))
-        assert done.returncode == 0 or (rejected and "UNKNOWN  inconclusive: duplicate could not be decided" in done.stdout), told(done)
+        if done.returncode:
+            assert rejected and row(verdict(tmp_path), "duplicate")["count"] > 0, told(done)
+            assert {one["name"] for one in verdict(tmp_path)["properties"] if one["status"] == "violated"} <= {"duplicate"}, told(done)
         assert healed(tmp_path) and not any((project / "data").iterdir()), told(done)
 
     return run
 
 
 @pytest.mark.parametrize("name", sorted(file.stem for file in SHAPES.glob("*.yaml")))
-def test_a_common_shape_passes_with_default_settings(run_shape, name):
+def test_a_common_shape_gets_a_verdict_with_default_settings(run_shape, name):
     run_shape(name)
 
 

@@ -51,6 +51,7 @@ def test_a_killed_harness_leaves_running_containers_which_clean_removes(image, c
     ):
         done = ordeal(tmp_path, *running, selectors)
         assert done.returncode == code and message in done.stderr, told(done)
+        assert f"A killed trial has left {project}" in done.stdout
     done = ordeal(tmp_path, *running, f"project={project}", "--time", "20s", "--seed", "3", *LIGHT)
     assert done.returncode == 0, told(done)
     assert project in ordeal(tmp_path, "clean").stdout
@@ -128,3 +129,13 @@ def test_administrative_faults_change_only_the_topics_of_the_trial(image, tmp_pa
     done = ordeal(tmp_path, "run", *compose_file(tmp_path, image), *write_plan(tmp_path, steps), *UNTIL_CHECKED, *LIGHT)
     assert done.returncode == 0 and len(healed(tmp_path)) == 4 and "not supported: step voters" in done.stdout, told(done)
     assert "only the trial's own topics" in (tmp_path / "latest" / "faults.jsonl").read_text()
+
+
+@pytest.mark.long
+def test_brokers_recover_from_the_plan_dns_in_a_project_that_is_not_isolated(image, tmp_path):
+    other = {"shared": {"image": image, "entrypoint": ["sleep", "1d"], "ipc": "host"}}
+    command = ("run", *compose_file(tmp_path, image, others=other), "--plan", "dns", "--until-checked", *LIGHT)
+    assert "--allow-shared" in ordeal(tmp_path, *command).stderr
+    done = ordeal(tmp_path, *command, "--allow-shared", timeout_s=900)
+    assert done.returncode == 0 and len(healed(tmp_path)) == 4, told(done)
+    assert "affected 2 responses" not in healed(tmp_path)["failing"], "only the probes were affected"

@@ -91,3 +91,10 @@ def test_nothing_is_changed_without_consent_or_every_pod(node, tmp_path, argumen
     assert done.returncode == code and message in done.stdout + done.stderr, told(done)
     assert not (tmp_path / "runs").exists()
     until(lambda: is_healthy(node), 60, "the end of the agents")
+
+
+def test_a_leftover_agent_is_reported_with_the_command_that_removes_it(node, tmp_path):
+    node.add_pod("left", {"ordeal.agent": "true"}, {"name": "left", "image": AGENT_IMAGE, "command": ["sleep", "1d"]}, [])
+    remedy = node.ordeal(tmp_path, *TARGET, "app=kafka", "--dry-run").stdout.partition("remove them with: ")[2].splitlines()[0]
+    node.run("sh", "-c", f"{remedy} --now", check=True)
+    assert "left" not in node.pods()
