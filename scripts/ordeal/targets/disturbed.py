@@ -36,6 +36,12 @@ def unanswered(errors: list[OrdealError], message: str, hint: str) -> OrdealErro
     return next((error for error in errors if isinstance(error, LoginFailed)), general)
 
 
+def inter_broker_listener(settings: dict[str, str]) -> str:
+    known = re.findall(r"([\w-]+)://", settings.get("listeners", "").upper())
+    names = (settings.get("inter.broker.listener.name"), "REPLICATION", settings.get("security.inter.broker.protocol"))
+    return next((name.upper() for name in names if name and name.upper() in known), "")
+
+
 class DisturbedCluster(ExternalCluster):
     """A subclass fills `members` in discover(), and sets the `node` of each one that is a broker."""
 
@@ -179,8 +185,7 @@ class DisturbedCluster(ExternalCluster):
             return
         settings = self.settings_of(member.node, self.brokers[member.node])
         ports = {name.upper(): int(port) for name, port in re.findall(r"([\w-]+)://[^,]*:(\d+)", settings.get("listeners", ""))}
-        names = [settings.get("inter.broker.listener.name"), "REPLICATION", settings.get("security.inter.broker.protocol")]
-        replication = [ports[name.upper()] for name in names if name and name.upper() in ports][:1]
+        replication = [ports[name]] if (name := inter_broker_listener(settings)) in ports else []
         if not replication:
             raise usage(f"plan {self.spec.plan_name} has `listeners`, but {member.name} does not report its inter-broker listener")
         control = [ports[name] for name in settings.get("controller.listener.names", "").upper().split(",") if name in ports]

@@ -2,6 +2,7 @@
 
 import argparse
 import os
+import re
 import shlex
 import subprocess
 import sys
@@ -21,9 +22,10 @@ from ordeal.injection.member_processes import MemberProcesses
 from ordeal.injection.members import Member
 from ordeal.kafka import admin
 from ordeal.targets import consent
-from ordeal.targets.disturbed import DisturbedCluster, unanswered
+from ordeal.targets.disturbed import DisturbedCluster, inter_broker_listener, unanswered
 from ordeal.terminal import Terminal, count, seconds
 from ordeal.testbed import projects
+from ordeal.testbed.compose.files import OF_A_BROKER
 from ordeal.testbed.compose.project import Project
 from ordeal.testbed.containers import Docker
 from ordeal.testbed.projects import Container
@@ -44,6 +46,11 @@ class _OneOrMore(argparse.Action):
 
 def _listed(value: str | list[str]) -> list[str]:
     return [value] if isinstance(value, str) else value
+
+
+def _has_broker_settings(container: Container) -> bool:
+    settings = str([container.fields["Config"][key] for key in ("Env", "Entrypoint", "Cmd")])
+    return bool(OF_A_BROKER.search(settings)) and not re.search(r"process.roles=controller(?!,)", settings, re.IGNORECASE)
 
 
 class DockerCluster(DisturbedCluster):
@@ -133,10 +140,11 @@ class DockerCluster(DisturbedCluster):
             self._adopt([container for container in containers if container.running])
             if (found := self._list_brokers(strict=False)) != brokers:
                 brokers, changed = found, time.monotonic()
-            images = {self._containers[member].fields["Image"] for at in brokers.values() for member in self._advertisers(at)}
-            alike = sum(container.fields["Image"] in images for container in self._containers.values())
-            settled = time.monotonic() - changed > SETTLE_S and len(brokers) >= min(self.spec.rf, alike)
-            if brokers and (len(brokers) >= alike or settled):
+            registered = [self._containers[member] for at in brokers.values() for member in self._advertisers(at)]
+            alike = [one for one in self._containers.values() if any(one.fields["Image"] == other.fields["Image"] for other in registered)]
+            expected = sum(map(_has_broker_settings, alike)) if all(map(_has_broker_settings, registered)) else len(alike)
+            settled = time.monotonic() - changed > SETTLE_S and len(brokers) >= min(self.spec.rf, expected)
+            if brokers and (len(brokers) >= len(alike) or settled):
                 return brokers
             crashing = not brokers and any(container.fields["RestartCount"] >= RESTARTS_MAX for container in containers)
             if time.monotonic() - began > START_S or crashing or not self.members:
@@ -258,6 +266,15 @@ class DockerCluster(DisturbedCluster):
         else:
             consent.ask(self.spec, f"these containers on {projects.endpoint(self._docker)}", self.listing(), terminal)
 
+    def why_no_markers(self) -> str:
+        """Only Docker Desktop defines the names of this machine by itself."""
+        settings, first = self.survey.defaults, next(member for member in self.members if member.node == min(self.brokers))
+        hosts = dict(re.findall(r"([\w-]+)://([^,]*):", settings.get("advertised.listeners", "").lower()))
+        host = hosts.get(inter_broker_listener(settings).lower(), "")
+        if host not in THIS_MACHINE or self.owners(host) or host in str(self._containers[first].fields["HostConfig"]["ExtraHosts"]):
+            return ""
+        return f"{first.name} cannot resolve {host}, the host of its inter-broker listener; add it to extra_hosts"
+
     def is_disposable(self) -> bool:
         return self._project is not None
 
@@ -327,8 +344,11 @@ class DockerCluster(DisturbedCluster):
             self.folder(run, member.node).mkdir(parents=True, exist_ok=True)
             with self.log(run, member.node).open("wb") as log:
                 subprocess.run([self._docker.program, "logs", "--since", self._since, container.id], stdout=log, stderr=log)
-        if project:
-            projects.remove_project(self._docker, project.name)
+        try:
+            if project:
+                projects.remove_project(self._docker, project.name)
+        except OrdealError as error:  # the trial still gets its verdict
+            print(f"{error.detail}\nordeal: the project was not removed: {error.message}; run {paths.COMMAND} clean", file=sys.stderr)
 
 
 TARGET = DockerCluster

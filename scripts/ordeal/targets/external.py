@@ -112,7 +112,8 @@ class ExternalCluster(Target):
         self.agree(terminal)
         probe = Probe(self.spec, self.survey, request)
         probe.check_topics()
-        if why := probe.why_unusable(capabilities.needs_of(self.spec)):
+        needs = capabilities.needs_of(self.spec)
+        if why := probe.why_unusable(needs) or (self.why_no_markers() if needs == "transactions" else ""):
             if capabilities.is_default_workload(self.spec) and not probe.why_unusable("groups"):
                 self.spec.order = "at-least-once"
                 self.left_out.append(f"transactions: {why}")
@@ -161,6 +162,10 @@ class ExternalCluster(Target):
         is_alone = set(self.spec.faults) & set(self.broker_verbs()) == {command.VERB}
         during = [command.UserCommand(self.spec.target_options["during"], self.await_rollout, is_alone)] if "during" in self.spec.target_options else []
         self.injectors = (*instances, *filter(None, [self.routes]), *during)
+
+    def why_no_markers(self) -> str:
+        """Returns why a coordinator cannot send transaction markers, even to itself, or an empty string."""
+        return ""
 
     def await_rollout(self) -> str:
         """Waits for the work that the command of --during has started, and describes it."""

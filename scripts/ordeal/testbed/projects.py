@@ -134,8 +134,8 @@ def directory_of(project: str) -> Path:
 def remove_project(docker: Docker, name: str) -> None:
     """Removes only what has the project's label or name."""
     label = f"{PROJECT}={name}"
-    if containers := labelled(docker, label, "--all"):
-        docker.run("rm", "--force", "--volumes", *containers)
+    for container in labelled(docker, label, "--all"):  # if many go at once, Docker 20 can miscount their network's endpoints
+        docker.run("rm", "--force", "--volumes", container)
     for kind, *only in (("network",), ("volume",), ("image", "--filter", "dangling=true")):
         if found := docker.run(kind, "ls", "--quiet", "--filter", f"label={label}", *only).stdout.split():
             docker.run(kind, "rm", *found)

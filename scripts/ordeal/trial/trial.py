@@ -30,6 +30,7 @@ from ordeal.trial.until_checked import UntilChecked
 TICK_S = 0.2
 UNMOUNT_S = 600
 TOPIC_PARTITIONS = 4  # the default of workload.json
+METADATA_S = 45  # with ZooKeeper, a restarted broker responds before the controller has sent it the topics
 WATCHER_ROUND_S = 0.5  # the watcher queries every broker within this time
 AFTER_HEAL_S = 2  # writes continue this long after the cluster has recovered, but at most for a fifth of the trial's time
 
@@ -297,7 +298,8 @@ class Trial:
         monitor, limit, began = self.monitor, self.target.converge_s, time.monotonic()
         if not left_down and not self.target.traces:  # a dead broker stays in the ISR until its session ends, so it must also respond
             self._wait_for_responses(began + limit)
-            if self.target.has_lost_topic():
+            monitor.wait_for(lambda: not self.target.has_lost_topic(), METADATA_S, "heal", "waiting for the brokers to list the topic")
+            if time.monotonic() - began > METADATA_S and self.target.has_lost_topic():
                 self.unmet.append("the cluster has lost the trial's topic")
                 self.terminal.phase("heal", self.unmet[-1])
                 return

@@ -26,6 +26,11 @@ def kafka_variables(settings):
     return {"KAFKA_" + key.upper().replace(".", "_"): str(value) for key, value in settings.items()}
 
 
+def broker_command(settings):
+    options = [word for key, value in settings.items() for word in ("--set", f"{key}={value}")]
+    return ["/usr/bin/ordeal-broker", "--config", "/etc/ordeal/broker.properties", *options]
+
+
 def compose_file(directory, image, published=True, settings=None, others=None, voters="1@kafka-1:9093,2@kafka-2:9093,3@kafka-3:9093"):
     services = dict(others or {})
     for node, port in enumerate(free_ports(3) if published else [0] * 3, 1):
@@ -34,8 +39,7 @@ def compose_file(directory, image, published=True, settings=None, others=None, v
         if image == kafka_image.TAG:
             service["environment"] = kafka_variables(own)
         else:
-            options = [word for key, value in own.items() for word in ("--set", f"{key}={value}")]
-            service["entrypoint"] = ["/usr/bin/ordeal-broker", "--config", "/etc/ordeal/broker.properties", *options]
+            service["entrypoint"] = broker_command(own)
         services[f"kafka-{node}"] = service
     (directory / "compose.yaml").write_text(json.dumps({"services": services}))
     return "--target", "docker", "--compose", str(directory / "compose.yaml")

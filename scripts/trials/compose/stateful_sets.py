@@ -4,7 +4,7 @@ import contextlib
 import secrets
 
 import kafka_image
-from compose_files import kafka_variables
+from compose_files import broker_command, kafka_variables
 from harness import until
 from kubernetes_node import AGENT_IMAGE
 
@@ -34,8 +34,7 @@ def container(image, replicas):
     found["readinessProbe"] = {"tcpSocket": {"port": 9092}, "periodSeconds": 2}
     if image == kafka_image.TAG:
         return found | {"env": [index, *({"name": name, "value": value} for name, value in kafka_variables(settings).items())]}
-    options = [word for key, value in settings.items() for word in ("--set", f"{key}={value}")]
-    return found | {"env": [index], "command": ["/usr/bin/ordeal-broker", "--config", "/etc/ordeal/broker.properties", *options]}
+    return found | {"env": [index], "command": broker_command(settings)}
 
 
 @contextlib.contextmanager

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import kafka_image
 import pytest
-from compose_files import compose_file, kafka_variables, settings_of
+from compose_files import broker_command, compose_file, kafka_variables, settings_of
 from harness import UNTIL_CHECKED, ordeal, row, told, verdict
 from user_clusters import LIGHT, healed, one_after_another, write_plan
 
@@ -71,3 +71,12 @@ def test_a_restart_that_ends_in_sigkill_is_a_fault(image, tmp_path):
     plan = write_plan(tmp_path, one_after_another({"proc.restart": {"timeout": "1s"}}, "host(wrapped)"))
     done = ordeal(tmp_path, "run", *target, *plan, *UNTIL_CHECKED, *LIGHT)
     assert done.returncode == 0 and healed(tmp_path) and "note: wrapped ignored SIGTERM" in done.stdout, told(done)
+
+
+def test_transactions_are_left_out_if_the_broker_cannot_resolve_its_own_listener(image, tmp_path):
+    settings = settings_of(1, 0, "1@kafka-1:9093") | {"advertised.listeners": "INTERNAL://host.docker.internal:29092"}
+    settings |= {"offsets.topic.replication.factor": 1, "transaction.state.log.replication.factor": 1}
+    service = {"image": image, "entrypoint": broker_command(settings), "ports": ["29092:19092"]}
+    (file := tmp_path / "compose.yaml").write_text(json.dumps({"services": {"kafka-1": service}}))
+    done = ordeal(tmp_path, "run", "--target", "docker", "--compose", str(file), "--plan", "none", *UNTIL_CHECKED, "--yes")
+    assert done.returncode == 0 and "cannot resolve host.docker.internal" in verdict(tmp_path)["notes"][-1], told(done)

@@ -2,6 +2,7 @@
 
 import kubernetes_node
 import pytest
+from compose_files import broker_command
 from harness import row, told, until, verdict
 from kubernetes_node import ADDRESS, AGENT_IMAGE, PODS
 from user_clusters import LIGHT, LINK_FAULTS, PROCESS_FAULTS, healed, kill_during_fault, one_after_another, write_plan
@@ -25,9 +26,7 @@ def broker(node, image):
         "controller.quorum.voters": ",".join(f"{number}@{name}:9093" for number, name in enumerate(NAMES)),
         "log.dirs": "/data",
     }
-    options = [word for key, value in settings.items() for word in ("--set", f"{key}={value}")]
-    start = ["/usr/bin/ordeal-broker", "--config", "/etc/ordeal/broker.properties", *options]
-    return {"name": "kafka", "image": image, "command": start, "volumeMounts": [{"name": "data", "mountPath": "/data"}]}
+    return {"name": "kafka", "image": image, "command": broker_command(settings), "volumeMounts": [{"name": "data", "mountPath": "/data"}]}
 
 
 @pytest.fixture(scope="module")
