@@ -137,7 +137,15 @@ class Container(Node):
         run(["docker", "start", self._id])
 
     def set_paused(self, paused: bool) -> None:
-        run(["docker", "pause" if paused else "unpause", self._id])
+        """On a busy machine, runc gives up before every thread is frozen, and resumes the container."""
+        deadline = time.monotonic() + SIGNAL_S
+        while True:
+            try:
+                run(["docker", "pause" if paused else "unpause", self._id])
+                return
+            except Failure as error:
+                if "unable to freeze" not in str(error) or time.monotonic() > deadline:
+                    raise
 
     def is_paused(self) -> bool:
         return bool(self._state()["Paused"])

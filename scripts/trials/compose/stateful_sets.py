@@ -31,6 +31,7 @@ def container(image, replicas):
     }
     index = {"name": "INDEX", "valueFrom": {"fieldRef": {"fieldPath": "metadata.labels['apps.kubernetes.io/pod-index']"}}}
     found = {"name": "kafka", "image": image, "imagePullPolicy": "Never", "volumeMounts": [{"name": "data", "mountPath": DATA}]}
+    found["resources"] = {"requests": {"cpu": "300m"}}  # without a request, the brokers yield to every other process
     found["readinessProbe"] = {"tcpSocket": {"port": 9092}, "periodSeconds": 2}
     if image == kafka_image.TAG:
         return found | {"env": [index, *({"name": name, "value": value} for name, value in kafka_variables(settings).items())]}

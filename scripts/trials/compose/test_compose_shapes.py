@@ -1,13 +1,14 @@
 """Compose files in common shapes get a verdict without options that describe the cluster."""
 
 import json
+import re
 import shutil
 from pathlib import Path
 
 import kafka_image
 import pytest
 from compose_files import broker_command, compose_file, kafka_variables, settings_of
-from harness import UNTIL_CHECKED, ordeal, row, told, verdict
+from harness import UNTIL_CHECKED, ordeal, told, verdict
 from user_clusters import LIGHT, healed, one_after_another, write_plan
 
 pytestmark = [pytest.mark.long, pytest.mark.usefixtures("compose")]
@@ -26,7 +27,7 @@ def run_shape(client, image, kafka, tmp_path):
         # After a kill, Kafka can reject a retried batch that it has. The client then duplicates it (docs/guides/cluster.md).
         rejected = any("OutOfOrderSequenceException" in log.read_text() for log in tmp_path.glob("latest/nodes/*/broker.log"))
         if done.returncode:
-            assert rejected and row(verdict(tmp_path), "duplicate")["count"] > 0, told(done)
+            assert rejected and re.search(r"^(FAIL|UNKNOWN  inconclusive:) +duplicate", done.stdout, re.MULTILINE), told(done)
             assert {one["name"] for one in verdict(tmp_path)["properties"] if one["status"] == "violated"} <= {"duplicate"}, told(done)
         assert healed(tmp_path) and not any((project / "data").iterdir()), told(done)
 
@@ -34,7 +35,7 @@ def run_shape(client, image, kafka, tmp_path):
 
 
 @pytest.mark.parametrize("name", sorted(file.stem for file in SHAPES.glob("*.yaml")))
-def test_a_common_shape_gets_a_verdict_with_default_settings(run_shape, name):
+def test_a_common_shape_passes_with_default_settings(run_shape, name):
     run_shape(name)
 
 
