@@ -13,6 +13,7 @@ CLIENTS = ("librdkafka", "native", "java", "python")
 PLAIN = {"lost-write", "inconsistent-offsets", "duplicate", "phantom-value", "corrupt-value", "log-epoch-order", "end-offset-regression"}
 TRANSACTIONS = {"intermediate-read", "lost-commit", "hanging-transaction"}
 PIPELINE = {"input-skipped", "input-processed-twice", "output-without-commit", "commit-without-output"}
+TWO_FAULTS = "steps: [{when: 8s, do: proc.pause, on: c1, hold: 2s}, {when: 10s, do: proc.kill, on: leader, hold: 2s}]"
 CHECKED = {
     "full": PLAIN | TRANSACTIONS | PIPELINE | {"vanished-read", "poll-skip", "nonmonotonic-poll", "committed-offset-regression"},
     "txn": PLAIN | TRANSACTIONS | {"torn-transaction", "fused-transactions"},
@@ -31,7 +32,10 @@ def detected_in(run: Path, *options: str) -> set[str]:
 
 
 def audit_trial(runs: Path, workload: str, client: str, *options: str) -> None:
-    """Runs a short trial with the default plan and settings, and audits its verdict."""
+    """Runs a short trial with the default settings, and audits its verdict."""
+    if workload == "share" and client != "native":  # a prefetching client's locks are checked only between faults
+        (runs / "plan.yaml").write_text(TWO_FAULTS)
+        options = (*options, "--plan", str(runs / "plan.yaml"))
     wanted = ",".join(sorted(CHECKED[workload]))
     done = ordeal(runs, "run", "--workload", workload, "--client", client, *UNTIL_CHECKED, wanted, "--rate", "1000", *options)
     assert done.returncode == 0, told(done)

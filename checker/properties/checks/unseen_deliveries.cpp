@@ -27,6 +27,8 @@ std::vector<const Acquisition*> by_time(const ShareHistory& queue) {
 UnseenDeliveries::UnseenDeliveries(const ShareHistory& queue, std::span<const Acquisition* const> by_time,
                                    const Evidence& evidence, std::span<const Reign> epochs)
     : queue_(&queue), by_time_(by_time), evidence_(&evidence), epochs_(epochs), lost_(queue.lost) {
+  for (const Acquisition& one : queue.acquisitions)
+    troubled_.push_back(evidence.troubled_between(one.requested_ns, one.received_ns));
   if (queue.losses_reported) return;
   // A kill loses the responses that are in flight, and at most one of them contains a given record.
   for (const FaultSpan& fault : evidence.faults())
@@ -59,8 +61,8 @@ UnseenDeliveries::Bound UnseenDeliveries::bound(const Unsettled& record, Locks l
   const auto overtakes = [&](const Acquisition* later) {
     if (later->offset <= record.offset) return false;
     if (acquired_ns == 0 || epoch_began_ns(later->written_in) > acquired_ns) return true;  // a new leader has no locks
-    return later->requested_ns > free_ns &&
-           (locks == Locks::expire_on_time || !evidence_->troubled_between(later->requested_ns, later->received_ns));
+    return later->requested_ns > free_ns && (locks == Locks::expire_on_time ||
+                                             !troubled_[static_cast<std::size_t>(later - queue_->acquisitions.data())]);
   };
   auto later = std::ranges::lower_bound(by_time_, record.since_ns, {}, &Acquisition::received_ns);
   later = std::find_if(later, by_time_.end(), overtakes);

@@ -60,6 +60,7 @@ class UnseenDeliveries {
   const Evidence* evidence_;
   std::span<const Reign> epochs_;
   std::vector<LostFetch> lost_;  // sorted by `from_ns`
+  std::vector<bool> troubled_;   // per acquisition: whether its fetch met a fault
 };
 
 }  // namespace ordeal::checker

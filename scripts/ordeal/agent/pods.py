@@ -83,6 +83,12 @@ class PodContainer(Node):
         if not self.network_pid():
             raise Failure("the pod has been deleted")
 
+    def abandon(self) -> None:
+        """Ends the wait in start(), even if a process of the deleted pod lingers."""
+        self._started.set()
+        self._signal(self._residents(), signal.SIGCONT)
+        self._network = "none"
+
     def set_paused(self, paused: bool) -> None:
         self._signal(self._pids(), signal.SIGSTOP if paused else signal.SIGCONT)
         wait_for(lambda: self.is_paused() == paused, SIGNAL_S, "the container has not " + ("stopped" if paused else "resumed"))

@@ -42,6 +42,8 @@ class Agent:
     def forget(self) -> None:
         """The node has been replaced, so end() must not restore it."""
         self._down = self._paused = self._must_run = False
+        assert isinstance(self._node, PodContainer)
+        self._node.abandon()
 
     def check_start(self, command: str, may_run: bool) -> bool:
         return startup.check_start(command, may_run)
