@@ -11,6 +11,7 @@ from ordeal import paths
 from ordeal.errors import HARNESS, USAGE, OrdealError, meant, usage
 
 HELP = "docs/formats/plan.md describes the format"
+OWN_TOPIC = r"(?:t|ordeal-\d+-\d{8}T\d{6})"
 READ_BYTES = 2 << 20  # more than the parser accepts, so it reports the limit and a huge file is never loaded
 
 
@@ -34,6 +35,12 @@ class Plan:
         minimum = self.fields["min_faults"] if "min_faults" in self.places else default.fields.get("min_faults", 0)
         fields = self.fields | faults | {"min_faults": minimum}
         return replace(self, text=as_text(fields), fields=fields, needs_default_faults=False)
+
+    def text_for_topic(self, topic: str) -> str:
+        """Returns the text with that name for the workload's topic, which steps know as `t`, or in a replay by its earlier name."""
+        steps = json.dumps({key: self.fields[key] for key in ("steps", "random") if key in self.fields})
+        renamed = re.sub(rf'(?<![\w./-]){OWN_TOPIC}(?=(-\w+)?/\d)|(?<="topic": "){OWN_TOPIC}(?=(-\w+)?")', topic, steps)
+        return self.text if renamed == steps else as_text(self.fields | json.loads(renamed))
 
 
 def names() -> list[str]:

@@ -7,6 +7,7 @@ from harness import UNTIL_CHECKED, ordeal, told, until, verdict
 from user_clusters import write_plan
 
 from ordeal import Broker, credentials
+from ordeal.config import plans
 from ordeal.kafka import admin, survey
 from ordeal.targets.external import ExternalCluster
 from ordeal.terminal import Terminal
@@ -72,3 +73,11 @@ def test_missing_rights_are_named_before_the_trial(built, tmp_path):
             until(lambda error=error: error in ordeal(tmp_path, *command, "--promise", "exactly-once").stderr, 30, error)
         target = fitted(broker, tmp_path, f"--client-config {tmp_path / 'bob'}")
         assert (target.spec.workload, target.spec.order) == ("full", "at-least-once") and error in target.verdict_notes[-1]
+
+
+def test_the_steps_of_every_built_in_plan_name_the_topic_of_the_trial(built):
+    first, second = "ordeal-1-20270101T000000", "ordeal-1-20270102T000000"
+    for name in plans.names():
+        plan = plans.read(name)
+        replayed = plans.parse(plans.parse(plan.text_for_topic(first).encode(), name).text_for_topic(second).encode(), name)
+        assert str(replayed.fields).replace(second, "t") == str(plan.fields) and "(t/" not in str(replayed.fields), name
