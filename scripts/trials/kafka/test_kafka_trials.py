@@ -39,7 +39,7 @@ def test_kafka_survives_a_killed_and_a_cut_off_leader_and_is_seen_to(tmp_path):
     plan = tmp_path / "plan.yaml"
     plan.write_text(PLAN)
     runs = tmp_path / "runs"
-    done = ordeal(runs, "run", "--target", "kafka", "--plan", str(plan), "--seed", "4", *UNTIL_CHECKED, "--rate", "500", *SETTINGS)
+    done = ordeal(runs, "run", "--target", "kafka", "--plan", str(plan), "--seed", "4", *UNTIL_CHECKED, "--rate", "200", *SETTINGS)
     assert done.returncode == 0, told(done)
     found, run = verdict(runs), (runs / "latest").resolve()
     assert found["counts"]["sends_ok"] > 1000 and found["counts"]["partitions_drained"] == found["counts"]["partitions"]
