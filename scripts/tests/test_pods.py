@@ -1,9 +1,12 @@
 """What Ordeal derives from the description of a pod."""
 
 from datetime import UTC, datetime
+from types import SimpleNamespace
 
 import pytest
 
+from ordeal.errors import OrdealError
+from ordeal.targets import pod_safety
 from ordeal.testbed.pods import Pod
 
 UP = 1_800_000_000
@@ -44,3 +47,22 @@ def test_a_pod_is_replaced_by_one_of_the_same_name_or_deployment():
     assert pod("kafka-a-77bc9-m4n7p", "ReplicaSet").replaces(old) and not pod("kafka-b-5d4f8-m4n7p", "ReplicaSet").replaces(old)
     assert pod("my-kafka-0").replaces(pod("my-kafka-0")) and not pod("my-kafka-1").replaces(pod("my-kafka-0"))
     assert not pod(owner="Node").controller
+
+
+@pytest.mark.parametrize(
+    ("verb", "volumes", "directories", "problem"),
+    [
+        ("proc.kill", {}, [], "no persistent volume"),
+        ("proc.restart", {"/token": "projected"}, [], "no persistent volume"),
+        ("proc.kill", {"/data": "persistentVolumeClaim"}, ["/logs"], "/logs is not on"),
+        ("pod.delete", {"/data": "persistentVolumeClaim"}, [], "cannot be read"),
+        ("pod.evict", {"/data": "persistentVolumeClaim", "/logs": "emptyDir"}, ["/data", "/logs"], "/logs is not on"),
+    ],
+)
+def test_a_fault_that_may_destroy_data_needs_consent(verb, volumes, directories, problem):
+    spec = SimpleNamespace(faults=[verb], plan_name="p", target_options={})
+    assert pod_safety.check_data(spec, pod(volumes={"/data": "persistentVolumeClaim"}), ["/data/logs"]) == ""
+    with pytest.raises(OrdealError, match=problem):
+        pod_safety.check_data(spec, pod(volumes=volumes), directories)
+    spec.target_options["allow_data_loss"] = True
+    assert bool(pod_safety.check_data(spec, pod(volumes=volumes), directories)) == (not directories)

@@ -6,6 +6,7 @@ import re
 
 from ordeal import credentials
 from ordeal.cli import Parser
+from ordeal.config.plans import TRIAL_PREFIX
 from ordeal.errors import PASS, OrdealError
 from ordeal.kafka import admin, codec
 from ordeal.targets import consent
@@ -13,7 +14,7 @@ from ordeal.terminal import Terminal
 from ordeal.testbed import containers, projects
 from ordeal.toolchain import build
 
-OF_A_TRIAL = re.compile(r"ordeal-\d+-\d{8}T\d{6}(-[\w-]+)?")  # the topics and groups of a trial on an external cluster
+OF_A_TRIAL = re.compile(rf"{TRIAL_PREFIX}(-[\w-]+)?")
 
 
 def parser() -> Parser:

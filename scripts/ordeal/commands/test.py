@@ -83,7 +83,7 @@ def _build(arguments: argparse.Namespace, terminal: Terminal) -> selection.Chose
     """Selects the test files, and builds what they need."""
     files = selection.named(name for name in arguments.what if name not in SUITE_NAMES)
     suites = [name for name in arguments.what if name in SUITE_NAMES] if arguments.what or arguments.changed else SUITE_NAMES
-    if not suites:
+    if not (suites or arguments.long):
         os.environ[build.DRAFT] = "1"
     build.ensure(terminal, () if suites else ("build.ninja",))
     changed = selection.changed() if arguments.changed else []

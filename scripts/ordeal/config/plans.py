@@ -11,7 +11,8 @@ from ordeal import paths
 from ordeal.errors import HARNESS, USAGE, OrdealError, meant, usage
 
 HELP = "docs/formats/plan.md describes the format"
-OWN_TOPIC = r"(?:t|ordeal-\d+-\d{8}T\d{6})"
+TRIAL_PREFIX = r"ordeal-\d+-\d{8}T\d{6}"  # of the topics and groups of a trial on a user's cluster
+OWN_TOPIC = f"(?:t|{TRIAL_PREFIX})"
 READ_BYTES = 2 << 20  # more than the parser accepts, so it reports the limit and a huge file is never loaded
 
 

@@ -84,6 +84,13 @@ class DisturbedCluster(ExternalCluster):
             if verb in self.spec.faults:
                 raise usage(f"plan {self.spec.plan_name}: {verb} destroys a broker's data", "add --allow-data-loss")
 
+    def _check_existing_topics(self) -> None:
+        """A plan may choose the workload's topics. Added partitions and expired records cannot be restored."""
+        listed = {topic["name"] for topic in self.spec.workload_extra.get("topics", ())}
+        existing, verbs = listed & self.survey.topics.keys(), {"partition.add", "topic.set"} & set(self.spec.faults)
+        if existing and verbs and not (self.is_disposable() or self.spec.target_options.get("allow_data_loss")):
+            raise usage(f"plan {self.spec.plan_name}: {min(verbs)} may change the existing topic {min(existing)}", "add --allow-data-loss")
+
     def listings(self, candidates: Iterable[admin.Endpoint]) -> tuple[list[dict[int, admin.Endpoint]], list[OrdealError]]:
         """Returns the brokers that each candidate lists, and the errors of the other candidates."""
 
@@ -112,6 +119,7 @@ class DisturbedCluster(ExternalCluster):
         self._trim_plan(terminal)  # now that the members are known
         plan = plans.parse(self.spec.plan_text.encode(), self.spec.plan_name).fields
         self._check_names(plan)
+        self._check_existing_topics()
         others, voters = [member for member in self.members if not member.is_broker], self._voter_ids()
         for member in list(others) if len(others) > OTHERS_MAX else ():
             if member not in voters and member.name not in scenarios.named_hosts(plan) and not self.is_needed(member):

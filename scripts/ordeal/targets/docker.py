@@ -312,7 +312,7 @@ class DockerCluster(DisturbedCluster):
         settings = (
             {"log.dirs": given} if given else self.settings_of(member.node, self.brokers[member.node]) if self.survey.defaults else {}
         )
-        if directories := project_machines.data_directories(settings, member.pid):
+        if directories := project_machines.data_directories(settings, str(Path(f"/proc/{member.pid}/cwd").readlink())):
             return directories
         volumes = [mount["Destination"] for mount in self._containers[member].fields["Mounts"] if mount["RW"]]
         opened = [Path(os.path.realpath(link)) for pid in member.agent.call("server_pids") for link in Path(f"/proc/{pid}/fd").iterdir()]

@@ -106,7 +106,7 @@ class ExternalCluster(Target):
         self.left_out += [f"the weaker settings of the topic {name}: {text}" for name, text in replication.weaker_topics(self.spec, self.survey).items()]
         self.spec.nodes = len(self.brokers)
         self.spec.topic = f"ordeal-{self.spec.seed}-{time.strftime('%Y%m%dT%H%M%S')}"  # what is there already is not ours to write to
-        if "topics" not in self.spec.workload_extra:
+        if "topics" not in self.spec.workload_extra and not self.spec.app:
             self.spec.plan_text = plans.parse(self.spec.plan_text.encode(), self.spec.plan_name).text_for_topic(self.spec.topic)
         self._add_injectors(terminal)
         if self.spec.app:

@@ -12,6 +12,7 @@ from ordeal.injection.delegate import in_parallel
 from ordeal.injection.members import Member
 from ordeal.injection.pods import processes
 from ordeal.injection.pods.tracker import PodTracker
+from ordeal.injection.project_machines import data_directories
 from ordeal.kafka import admin
 from ordeal.targets import consent, pod_safety
 from ordeal.targets.disturbed import PROBE_S, DisturbedCluster, unanswered
@@ -121,10 +122,11 @@ class KubernetesCluster(DisturbedCluster):
         return self.processes.await_rollout()
 
     def agree(self, terminal: Terminal) -> None:
-        for member in (member for member in self.members if member.is_broker and self.survey.defaults):
-            settings = self.settings_of(member.node, self.brokers[member.node])
-            listed = f"{settings.get('log.dirs') or settings.get('log.dir', '')},{settings.get('metadata.log.dir', '')}"
-            pod_safety.check_data(self.spec, self._tracker.pods[member], re.findall(r"(?:^|,)\s*(/[^,]*)", listed))
+        for member in (member for member in self.members if member.is_broker):
+            pod = self._tracker.pods[member]
+            settings = self.settings_of(member.node, self.brokers[member.node]) if self.survey.defaults else {}
+            if warning := pod_safety.check_data(self.spec, pod, data_directories(settings, pod.container.get("workingDir", "/"))):
+                terminal.line(f"  {warning}")
         terminal.lines(f"    {line}" for line in self.listing())
 
     def versions(self) -> dict[str, str]:

@@ -16,7 +16,8 @@ TIMEOUT_S = 60
 AGENT_LABEL = "ordeal.agent"
 DEFAULT_CONTAINER = "kubectl.kubernetes.io/default-container"
 BACK_OFFS_S, BACK_OFF_RESET_S = (0, 10, 20, 40, 80, 160, 300), 600
-TEMPORARY_VOLUMES = {"emptyDir", "ephemeral", "csi", "configMap", "secret", "projected", "downwardAPI", "image"}
+READ_ONLY_VOLUMES = {"configMap", "secret", "projected", "downwardAPI", "image"}
+TEMPORARY_VOLUMES = {"emptyDir", "ephemeral", "csi", *READ_ONLY_VOLUMES}
 
 
 @dataclass(frozen=True)
@@ -90,7 +91,7 @@ class Pod:
     def keeps(self, directory: str, after_deletion: bool) -> bool:
         """Whether its files survive a restart of the container, or the deletion of the pod."""
         mount = max((path for path in self.mounts if PurePosixPath(directory).is_relative_to(path)), key=len, default="")
-        return bool(mount) and not (after_deletion and TEMPORARY_VOLUMES & self.mounts[mount].keys())
+        return bool(mount) and not (TEMPORARY_VOLUMES if after_deletion else READ_ONLY_VOLUMES) & self.mounts[mount].keys()
 
     def has_name(self, host: str) -> bool:
         """A headless service gives it names that begin with its host name and its subdomain."""

@@ -64,3 +64,21 @@ def test_a_pod_without_a_persistent_volume_is_deleted_only_with_consent_and_lose
         assert done.returncode == 64 and "--allow-data-loss" in done.stderr and addresses(node) == before, told(done)
         done = node.ordeal(tmp_path, *command, "--allow-data-loss")
         assert done.returncode == 1 and row(verdict(tmp_path), "lost-write")["violated"] > 0, told(done)
+
+
+def test_random_restarts_respect_the_back_off(node, image, tmp_path):
+    restart = {"do": "proc.restart", "on": "n1", "params": {"timeout": "9s"}}
+    random = {"start": "1s", "every": "3s", "hold": "0s", "choose": [restart]}
+    with deployed(node, image):
+        done = node.ordeal(tmp_path, *TARGET, *write_plan(tmp_path, [], random=random), "--time", "45s", *LIGHT)
+        assert done.returncode == 0 and len(healed(tmp_path)) == 1, told(done)
+        assert any("the kubelet would keep kafka-1 down for 10 s" in event.get("why", "") for event in events(tmp_path)), told(done)
+
+
+def test_a_topic_that_exists_is_changed_only_with_consent(node, image, tmp_path):
+    steps = [{"when": "1s", "do": "partition.add", "hold": "0s", "required": True}]
+    plan = write_plan(tmp_path, steps, workload={"topics": [{"name": "orders", "partitions": 1, "replication": 3}]})
+    with deployed(node, image):
+        first, second = (node.ordeal(tmp_path, *TARGET, *plan, "--time", "4s", *LIGHT) for _ in range(2))
+        assert first.returncode == 0, told(first)
+        assert second.returncode == 64 and "the existing topic orders" in second.stderr, told(second)
