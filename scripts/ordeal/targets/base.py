@@ -214,7 +214,8 @@ class Target:
     def watch_config(self) -> dict:
         declared = [one for side in ("inputs", "outputs") for one in (self.spec.app or {}).get(side, ())]
         of_app = [one["topic"] for one in declared if not one.get("feed") and not one.get("command")]  # those two are not topics
-        topics = [*workloads.find(self.spec.workload).topics(self.spec), *of_app]
+        of_plan = [topic["name"] for topic in self.spec.workload_extra.get("topics", ())]
+        topics = [*(of_plan or workloads.find(self.spec.workload).topics(self.spec)), *of_app]
         if self.spec.workload != "log" or self.spec.script:
             topics += INTERNAL_TOPICS
         return {"nodes": [self.watched(n) for n in self.nodes()], "topics": topics, "interval_ms": WATCH_EVERY_MS}

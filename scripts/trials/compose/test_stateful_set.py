@@ -77,7 +77,7 @@ def test_random_restarts_respect_the_back_off(node, image, tmp_path):
 
 def test_a_topic_that_exists_is_changed_only_with_consent(node, image, tmp_path):
     steps = [{"when": "1s", "do": "partition.add", "hold": "0s", "required": True}]
-    plan = write_plan(tmp_path, steps, workload={"topics": [{"name": "orders", "partitions": 1, "replication": 3}]})
+    plan = write_plan(tmp_path, steps, workload={"topics": [{"name": "orders", "partitions": 2, "replication": 3}]})
     with deployed(node, image):
         first, second = (node.ordeal(tmp_path, *TARGET, *plan, "--time", "4s", *LIGHT) for _ in range(2))
         assert first.returncode == 0, told(first)
