@@ -67,11 +67,12 @@ def a_broken_order_is_named(runs: Path, *words: str) -> None:
 
 def consumer_protocol_holds(runs: Path, *words: str, killed: str = "group_coordinator") -> None:
     plan = runs / "plan.yaml"
+    when = "{event: coord.loaded, delay: 3s}" if killed == "group_coordinator" else "4s"
     # Members spend most of their time between a poll and its commit. A paused host's members lose their partitions, and then commit.
     plan.write_text("""
 workload: {name: group, session_timeout_ms: 3000, leave_every_s: 20, crash_every_s: 0, slow_every_s: 0.01, slow_s: 0.5, commit_share: 1}
-steps: [{when: 4s, do: proc.kill, on: ROLE, hold: 1s, required: true}]
-random: {start: 8s, every: 12s, hold: 6s, choose: [{do: proc.pause, on: c2}]}""".replace("ROLE", killed))
+steps: [{when: WHEN, do: proc.kill, on: ROLE, hold: 1s, required: true}]
+random: {start: 8s, every: 12s, hold: 6s, choose: [{do: proc.pause, on: c2}]}""".replace("ROLE", killed).replace("WHEN", when))
     done = ordeal(runs, "run", "--plan", str(plan), *SHORT_SESSIONS, *UNTIL_CHECKED, "double-ownership,fenced-commit", *words)
     assert done.returncode == 0, told(done)
     for name in ("double-ownership", "fenced-commit"):

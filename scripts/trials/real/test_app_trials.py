@@ -211,8 +211,11 @@ SASL = '"security.protocol": "sasl_plaintext", "sasl.mechanism": "PLAIN", "sasl.
         pytest.param(('os.environ["ORDEAL_OUTPUT_TOPIC"]', '"bills"'), "only to bills", marks=pytest.mark.long),
     ],
 )
-def test_an_application_that_cannot_be_checked_gets_an_error_and_no_verdict(tmp_path, application, message):
-    done = apps.trial(tmp_path, application if isinstance(application, str) else apps.changed(tmp_path, "loop.py", application), start_s=10)
+def test_an_application_that_cannot_be_checked_gets_an_error_and_no_verdict(request, tmp_path, application, message):
+    start_s = 10 if request.node.get_closest_marker("long") else 90  # only the long cases wait for this timeout
+    done = apps.trial(
+        tmp_path, application if isinstance(application, str) else apps.changed(tmp_path, "loop.py", application), start_s=start_s
+    )
     assert done.returncode == 64 and message in done.stderr + done.stdout, told(done)
     assert not (tmp_path / "latest" / "verdict.json").exists()
 
