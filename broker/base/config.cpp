@@ -204,6 +204,7 @@ Result<BrokerConfig> make_broker_config(ConfigMap given) {
     config.written[name] = std::exchange(value, std::move(*plain));
   }
   ORDEAL_TRY(settle_id(given));
+  assume_standalone(given);
   const Values values(given);
   config.given = given;
   ORDEAL_TRY(fill_places(config, values));

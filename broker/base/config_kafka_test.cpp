@@ -69,7 +69,7 @@ TEST_CASE("settings without effect are reported, and unsupported security settin
   REQUIRE(config.has_value());
   const std::vector<std::string> idle = given_without_meaning(*config);
   CHECK(std::ranges::find(idle, "num.network.threads") != idle.end());
-  CHECK(std::ranges::find(idle, "listener.name.client.max.connections") != idle.end());
+  CHECK(std::ranges::find(idle, "listener.name.client.max.connections") == idle.end());
   CHECK(std::ranges::find(idle, "num.partitions") == idle.end());
 
   CHECK(refusal_of("ssl.client.auth", "required").empty());
@@ -189,7 +189,7 @@ TEST_CASE("every broker setting is described, except Kafka's internal ones") {
   const auto all = describe_broker(*broker);
   const auto kafkas = std::ranges::count_if(
       all, [](const DescribedConfig& one) { return !one.name.starts_with("ordeal.") && one.name != "cluster.id"; });
-  CHECK(kafkas == 341);  // 340, and listener.name.client.max.connections
+  CHECK(kafkas == 343);  // 340, two OAuth settings of 4.4, and listener.name.client.max.connections
   CHECK(shown(find(all, "listener.name.client.max.connections")) ==
         "5000; file listener.name.client.max.connections=5000; file max.connections=10000; default "
         "max.connections=2147483647");

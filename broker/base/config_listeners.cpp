@@ -1,6 +1,7 @@
 #include "broker/base/config_listeners.h"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
@@ -17,12 +18,21 @@ std::string given_or(const BrokerConfig& config, std::string_view key, std::stri
   return std::string(found == config.given.end() ? fallback : found->second);
 }
 
-Result<Listeners> parse_addresses(const BrokerConfig& config, std::string_view key) {
+std::string every_address() { return "0.0.0.0"; }
+
+std::string own_host_name() {
+  std::array<char, 256> name{};
+  return ::gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "localhost";
+}
+
+Result<Listeners> parse_addresses(const BrokerConfig& config, std::string_view key, std::string (*default_host)()) {
   Listeners listeners;
   for (const std::string& part : config_text::split(given_or(config, key), ',')) {
     const std::size_t at = part.find("://");
     if (at == std::string::npos) return config_text::wrong(fmt::format("{}: '{}' is not NAME://host:port", key, part));
-    Result<Endpoint> endpoint = config_text::parse_endpoint(std::string_view(part).substr(at + 3));
+    const std::string address = part.substr(at + 3);
+    Result<Endpoint> endpoint =
+        config_text::parse_endpoint(address.rfind(':') == 0 ? default_host() + address : address);
     if (!endpoint) return fail(endpoint.error().at(key));
     listeners.push_back({part.substr(0, at), std::move(*endpoint)});
   }
@@ -82,10 +92,12 @@ Status assign_protocols(BrokerConfig& config) {
   return {};
 }
 
-// A misspelled listener would silently leave the real one with weaker settings.
-Status check_prefixes(const BrokerConfig& config) {
-  for (const auto& [key, value] : config.given) {
-    if (!key.starts_with(kListenerPrefix) || config_text::ruling_key(key)->use != ConfigUse::security) continue;
+}  // namespace
+
+Status check_listener_prefixes(const BrokerConfig& config, const ConfigMap& settings) {
+  for (const auto& [key, value] : settings) {
+    const ConfigKey* base = config_text::ruling_key(key);
+    if (!key.starts_with(kListenerPrefix) || base == nullptr || base->use != ConfigUse::security) continue;
     const bool known = std::ranges::any_of(config.listeners, [&](const ListenerAddress& listener) {
       return key.starts_with(fmt::format("{}{}.", kListenerPrefix, config_text::lower_case(listener.name)));
     });
@@ -97,8 +109,6 @@ Status check_prefixes(const BrokerConfig& config) {
   return {};
 }
 
-}  // namespace
-
 std::optional<SecurityProtocol> find_security_protocol(std::string_view name) {
   constexpr std::array<std::string_view, 4> kNames{"plaintext", "ssl", "sasl_plaintext", "sasl_ssl"};
   const auto* const found = std::ranges::find(kNames, config_text::lower_case(name));
@@ -107,16 +117,18 @@ std::optional<SecurityProtocol> find_security_protocol(std::string_view name) {
 }
 
 Status fill_listeners(BrokerConfig& config) {
-  Result<Listeners> listeners = parse_addresses(config, "listeners");
+  Result<Listeners> listeners = parse_addresses(config, "listeners", every_address);
   if (!listeners) return fail(listeners.error());
   config.listeners = std::move(*listeners);
   ORDEAL_TRY(assign_roles(config));
   ORDEAL_TRY(assign_protocols(config));
-  ORDEAL_TRY(check_prefixes(config));
-  const Result<Listeners> advertised = parse_addresses(config, "advertised.listeners");
+  ORDEAL_TRY(check_listener_prefixes(config, config.given));
+  const Result<Listeners> advertised = parse_addresses(config, "advertised.listeners", own_host_name);
   if (!advertised) return fail(advertised.error());
   config.advertised_listeners = config.listeners;
-  for (const ListenerAddress& address : *advertised) {
+  Listeners addresses = parse_addresses(config, "listeners", own_host_name).value();
+  addresses.insert(addresses.end(), advertised->begin(), advertised->end());
+  for (const ListenerAddress& address : addresses) {
     const auto own = std::ranges::find(config.advertised_listeners, address.name, &ListenerAddress::name);
     if (own == config.advertised_listeners.end())
       return config_text::wrong(fmt::format("advertised.listeners: {} is not in listeners", address.name));
@@ -128,6 +140,17 @@ Status fill_listeners(BrokerConfig& config) {
     config.metrics_listener = *endpoint;
   }
   return {};
+}
+
+void assume_standalone(ConfigMap& given) {
+  BrokerConfig config;
+  config.given = given;
+  const std::string servers = given_or(config, "controller.quorum.bootstrap.servers");
+  if (servers.empty() || given.contains("controller.quorum.voters") || !fill_listeners(config)) return;
+  if (config_text::parse_endpoint(servers).value_or(Endpoint{}) != *config.advertised(config.controller_listener))
+    return;
+  given["controller.quorum.voters"] = given_or(config, "node.id") + "@" + servers;
+  given.try_emplace("cluster.id", "standalone");
 }
 
 const ListenerAddress& BrokerConfig::client_listener() const {

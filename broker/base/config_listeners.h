@@ -20,6 +20,10 @@ constexpr bool uses_sasl(SecurityProtocol protocol) {
 
 // Sets the listener fields of `config` from config.given.
 Status fill_listeners(BrokerConfig& config);
+// Rejects the security settings of an unknown listener, which would leave the intended one with weaker settings.
+Status check_listener_prefixes(const BrokerConfig& config, const ConfigMap& settings);
+// A node that is its own only bootstrap controller, as in Kafka's sample file, becomes the only voter.
+void assume_standalone(ConfigMap& given);
 
 // Returns the security settings in force on a listener, without the listener's prefix. Those of one SASL mechanism
 // retain its prefix, as in "plain.sasl.jaas.config".

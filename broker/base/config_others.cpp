@@ -20,11 +20,9 @@ struct Row {
 constexpr auto kWithoutMeaning = std::to_array<Row>({
     {"add.partitions.to.txn.retry.backoff.max.ms", int32, "100", 0},
     {"add.partitions.to.txn.retry.backoff.ms", int32, "20", 1},
-    {"alter.config.policy.class.name", class_name, {}},
     {"alter.log.dirs.replication.quota.window.num", int32, "11", 1},
     {"alter.log.dirs.replication.quota.window.size.seconds", int32, "1", 1},
     {"background.threads", int32, "10", 1},
-    {"client.quota.callback.class", class_name, {}},
     {"compression.gzip.level", int32, "-1", -1, 9, "-1|1|2|3|4|5|6|7|8|9"},
     {"compression.lz4.level", int32, "9", 1, 17},
     {"compression.zstd.level", int32, "3", -131072, 22},
@@ -40,7 +38,6 @@ constexpr auto kWithoutMeaning = std::to_array<Row>({
     {"controller.quota.window.size.seconds", int32, "1", 1},
     {"controller.socket.timeout.ms", int32, "30000"},
     {"cordoned.log.dirs", list, ""},
-    {"create.topic.policy.class.name", class_name, {}},
     {"delete.records.purgatory.purge.interval.requests", int32, "1"},
     {"early.start.listeners", list, {}},
     {"fetch.purgatory.purge.interval.requests", int32, "1000"},
@@ -66,7 +63,6 @@ constexpr auto kWithoutMeaning = std::to_array<Row>({
     {"initial.broker.registration.timeout.ms", int32, "60000"},
     {"kafka.metrics.polling.interval.secs", int32, "10", 1},
     {"kafka.metrics.reporters", list, ""},
-    {"log.cleaner.backoff.ms", int64, "15000", 0},
     {"log.cleaner.dedupe.buffer.size", int64, "134217728"},
     {"log.cleaner.enable", boolean, "true"},
     {"log.cleaner.io.buffer.load.factor", float64, "0.9"},
@@ -81,7 +77,6 @@ constexpr auto kWithoutMeaning = std::to_array<Row>({
     {"log.local.retention.ms", int64, "-2", -2},
     {"log.roll.jitter.hours", int32, "0", 0},
     {"log.roll.jitter.ms", int64, {}},
-    {"max.connection.creation.rate", int32, "2147483647", 0},
     {"metadata.log.max.record.bytes.between.snapshots", int64, "20971520", 1},
     {"metadata.log.max.snapshot.interval.ms", int64, "3600000", 0},
     {"metadata.log.segment.bytes", int32, "1073741824", 8388608},
@@ -150,6 +145,7 @@ constexpr auto kWithoutMeaning = std::to_array<Row>({
     {"socket.listen.backlog.size", int32, "50", 1},
     {"socket.receive.buffer.bytes", int32, "102400"},
     {"socket.send.buffer.bytes", int32, "102400"},
+    {"ssl.secure.random.implementation", string, {}},
     {"telemetry.max.bytes", int32, "1048576", 1},
     {"transaction.remove.expired.transaction.cleanup.interval.ms", int32, "3600000", 1},
     {"transaction.state.log.load.buffer.size", int32, "5242880", 1},
@@ -183,6 +179,9 @@ constexpr auto kInternal = std::to_array<Row>({
 
 // Security settings, whose features are not implemented.
 constexpr auto kProtection = std::to_array<Row>({
+    {"alter.config.policy.class.name", class_name, {}},
+    {"client.quota.callback.class", class_name, {}},
+    {"create.topic.policy.class.name", class_name, {}},
     {"delegation.token.expiry.check.interval.ms", int64, "3600000", 1},
     {"delegation.token.expiry.time.ms", int64, "86400000", 1},
     {"delegation.token.max.lifetime.ms", int64, "604800000", 1},
@@ -234,7 +233,6 @@ constexpr auto kProtection = std::to_array<Row>({
     {"ssl.engine.factory.class", class_name, {}},
     {"ssl.keymanager.algorithm", string, "SunX509"},
     {"ssl.provider", string, {}},
-    {"ssl.secure.random.implementation", string, {}},
     {"ssl.trustmanager.algorithm", string, "PKIX"},
 });
 

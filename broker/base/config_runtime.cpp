@@ -151,6 +151,8 @@ Result<std::string> plain_change(std::string_view name, std::string_view value) 
       return config_text::plain_given(name, value);
     return config_text::wrong(fmt::format("{}: at run time, only the ssl settings of one listener can change", name));
   }
+  if (name.starts_with(kListenerPrefix) && config_text::ruling_key(name) != nullptr)
+    return config_text::plain_given(name, value);
   const ConfigKey* key = find_broker_key(name);
   if (key == nullptr) return std::string(value);  // Kafka stores unknown keys for plugins
   if (!changes_at_run_time(name))

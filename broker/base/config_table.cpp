@@ -114,6 +114,7 @@ constexpr auto make_broker_keys() {
             "The log size above which old segments are deleted; -1 means no limit."),
       int64("log.retention.check.interval.ms", "300000", 1, "How often retention is applied."),
       list("log.cleanup.policy", "delete", "Whether old segments are deleted, compacted or both.", "delete|compact"),
+      int64("log.cleaner.backoff.ms", "15000", 0, "The pause when no log needs compaction. Changes at run time have no effect."),
       int64("log.cleaner.delete.retention.ms", "86400000", 0,
             "How long a compacted log retains tombstones and transaction markers."),
       int64("log.cleaner.min.compaction.lag.ms", "0", 0, "Records younger than this are not compacted."),

@@ -152,6 +152,7 @@ const ConfigKey* ruling_key(std::string_view name) {
 bool without_meaning(std::string_view broker_key) {
   const ConfigKey* key = ruling_key(broker_key);
   if (key == nullptr || key->use == ConfigUse::security) return false;
+  if (key->name == "max.connections" || key->name == "max.connection.creation.rate") return false;
   return key->use == ConfigUse::nothing || broker_key.starts_with(kListenerPrefix);
 }
 

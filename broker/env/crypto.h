@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -11,11 +12,12 @@
 namespace ordeal::env {
 
 struct TlsOptions {
-  // PEM or PKCS#12. `name` identifies the store in errors.
+  // PEM, PKCS#12 or JKS. `name` identifies the store in errors.
   struct Store {
     std::string name;
     std::string content;
     std::string password;
+    std::optional<std::string> key_password;  // none for a truststore; if it is empty, `password` applies
   };
   enum class Verify : std::uint8_t { none, requested, required };
 
@@ -29,11 +31,17 @@ struct TlsOptions {
   std::vector<std::string> cipher_suites;  // IANA names; empty selects the library's default
 };
 
+// The subject of a certificate, which may be empty.
+struct Subject {
+  std::string name;         // as Java's X500Principal spells it
+  std::string former_name;  // as OpenSSL does, which ACLs from release 0.2 rely on
+};
+
 class TlsStream : public Stream {
  public:
-  // Must succeed before any read or write. Returns the subject of the peer's verified certificate as in RFC 2253, or an
-  // empty string if the peer sent none. Errc::invalid_argument means that one side rejected the other.
-  virtual Task<Result<std::string>> handshake() = 0;
+  // Must succeed before any read or write. Returns the subject of the peer's verified certificate, if it sent one.
+  // Errc::invalid_argument means that one side rejected the other.
+  virtual Task<Result<std::optional<Subject>>> handshake() = 0;
 };
 
 class TlsContext {
@@ -47,9 +55,10 @@ class TlsContext {
 class Crypto {
  public:
   virtual ~Crypto() = default;
-  // These two may block.
+  // These three may block.
   virtual Result<std::shared_ptr<const TlsContext>> make_context(const TlsOptions& options) = 0;
   virtual Result<std::string> download(const std::string& url) = 0;
+  virtual Result<std::vector<std::string>> addresses_of(const std::string& host) = 0;
   // Unlike those of Env::random, these bytes cannot be predicted from earlier ones.
   virtual Bytes random_bytes(std::size_t count) = 0;
 };

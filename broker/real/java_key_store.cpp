@@ -70,7 +70,7 @@ std::vector<openssl::Certificate> read_chain(JksFields& fields, std::uint32_t le
 
 }  // namespace
 
-Result<KeyStore> parse_jks(const env::TlsOptions::Store& store, const KeyPassword& key_password) {
+Result<KeyStore> parse_jks(const env::TlsOptions::Store& store) {
   const std::string body = store.content.substr(0, store.content.size() - std::min(store.content.size(), kDigestSize));
   JksFields fields{body};
   if (fields.bytes(4) != kJksMagic || fields.number() != 2)
@@ -86,8 +86,8 @@ Result<KeyStore> parse_jks(const env::TlsOptions::Store& store, const KeyPasswor
     const std::string_view der = kind == kKeyEntry ? fields.sized(4) : "";
     std::vector<openssl::Certificate> chain = read_chain(fields, kind == kCertificateEntry ? 1 : fields.number());
     if (chain.empty()) return fail(Errc::invalid_argument, "an entry is corrupt");
-    if (kind == kKeyEntry && key_password) {
-      if (openssl::Key key = decrypt_jks_key(der, key_password->empty() ? store.password : *key_password))
+    if (kind == kKeyEntry && store.key_password) {
+      if (openssl::Key key = decrypt_jks_key(der, store.key_password->empty() ? store.password : *store.key_password))
         return KeyStore{std::move(key), std::move(chain)};
       return fail(Errc::invalid_argument, "the private key has another password");
     }

@@ -25,7 +25,33 @@ Result<KeyStore> parse_pem(const env::TlsOptions::Store& store) {
                                           : "the private key is corrupt");
 }
 
-Result<KeyStore> parse_pkcs12(const env::TlsOptions::Store& store) {
+// Java trusts the certificates that keytool has marked, and those of private keys without their issuers.
+bool is_trusted_by_java(const PKCS12_SAFEBAG* bag) {
+  const openssl::Owned<ASN1_OBJECT, ASN1_OBJECT_free> mark(OBJ_txt2obj("2.16.840.1.113894.746875.1.1", 1));
+  return X509at_get_attr_by_OBJ(PKCS12_SAFEBAG_get0_attrs(bag), mark.get(), -1) >= 0 ||
+         PKCS12_SAFEBAG_get0_attr(bag, NID_localKeyID) != nullptr;
+}
+
+Result<KeyStore> trusted_entries(const PKCS12* archive, const std::string& password) {
+  KeyStore trusted;
+  STACK_OF(PKCS7)* safes = PKCS12_unpack_authsafes(archive);
+  for (int i = 0; i < sk_PKCS7_num(safes); ++i) {
+    PKCS7* safe = sk_PKCS7_value(safes, i);
+    STACK_OF(PKCS12_SAFEBAG)* bags =
+        PKCS7_type_is_data(safe) ? PKCS12_unpack_p7data(safe) : PKCS12_unpack_p7encdata(safe, password.c_str(), -1);
+    for (int j = 0; j < sk_PKCS12_SAFEBAG_num(bags); ++j) {
+      const PKCS12_SAFEBAG* bag = sk_PKCS12_SAFEBAG_value(bags, j);
+      openssl::Certificate certificate(PKCS12_SAFEBAG_get1_cert(bag));
+      if (certificate && is_trusted_by_java(bag)) trusted.certificates.push_back(std::move(certificate));
+    }
+    sk_PKCS12_SAFEBAG_pop_free(bags, PKCS12_SAFEBAG_free);
+  }
+  sk_PKCS7_pop_free(safes, PKCS7_free);
+  if (!trusted.certificates.empty()) return trusted;
+  return fail(Errc::invalid_argument, "no certificate is marked as trusted: use keytool -importcert, or a PEM file");
+}
+
+Result<KeyStore> parse_pkcs12(const env::TlsOptions::Store& store, bool only_trusted) {
   const openssl::Owned<PKCS12, PKCS12_free> archive(d2i_PKCS12_bio(openssl::reader_of(store.content).get(), nullptr));
   if (!archive) return fail(Errc::invalid_argument, "the content is not PEM, PKCS#12 or JKS");
   // Older stores use RC2. If its provider is not installed, only they fail.
@@ -43,20 +69,24 @@ Result<KeyStore> parse_pkcs12(const env::TlsOptions::Store& store) {
   if (own != nullptr) parsed.certificates.emplace_back(own);
   for (int i = 0; i < sk_X509_num(others); ++i) parsed.certificates.emplace_back(sk_X509_value(others, i));
   sk_X509_free(others);
+  if (only_trusted) return trusted_entries(archive.get(), store.password);
   return parsed;
 }
 
-}  // namespace
-
-Result<KeyStore> parse_key_store(const env::TlsOptions::Store& store, const KeyPassword& key_password) {
+Result<KeyStore> parse_store(const env::TlsOptions::Store& store, bool only_trusted) {
   ERR_clear_error();
-  Result<KeyStore> parsed = store.content.starts_with(kJksMagic)    ? parse_jks(store, key_password)
+  Result<KeyStore> parsed = store.content.starts_with(kJksMagic)    ? parse_jks(store)
                             : store.content.contains("-----BEGIN ") ? parse_pem(store)
-                                                                    : parse_pkcs12(store);
+                                                                    : parse_pkcs12(store, only_trusted);
   ERR_clear_error();
   if (!parsed) return fail(parsed.error().at(store.name));
   if (parsed->certificates.empty()) return fail(Errc::invalid_argument, store.name + ": it contains no certificate");
   return parsed;
 }
+
+}  // namespace
+
+Result<KeyStore> parse_key_store(const env::TlsOptions::Store& store) { return parse_store(store, false); }
+Result<KeyStore> parse_trust_store(const env::TlsOptions::Store& store) { return parse_store(store, true); }
 
 }  // namespace ordeal::real

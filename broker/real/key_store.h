@@ -1,7 +1,6 @@
 // Parses keystores and truststores. The content determines the format, which is PEM, PKCS#12 or JKS.
 #pragma once
 
-#include <optional>
 #include <vector>
 
 #include "broker/env/crypto.h"
@@ -14,9 +13,8 @@ struct KeyStore {
   std::vector<openssl::Certificate> certificates;  // never empty; that of the key comes first
 };
 
-// A truststore has none. An empty one stands for the store's own password.
-using KeyPassword = std::optional<std::string>;
-
-Result<KeyStore> parse_key_store(const env::TlsOptions::Store& store, const KeyPassword& key_password = {});
+Result<KeyStore> parse_key_store(const env::TlsOptions::Store& store);
+// Returns only the certificates that Java would trust.
+Result<KeyStore> parse_trust_store(const env::TlsOptions::Store& store);
 
 }  // namespace ordeal::real

@@ -81,7 +81,7 @@ Result<BrokerConfig> read_config(const Arguments& arguments) {
   const Result<std::string> text = read_text(arguments.config);
   if (!text) return fail(text.error());
   Result<BrokerConfig> config = parse_broker_config(*text, arguments.config, arguments.sets, read_text);
-  if (config && server::ListenerSecurity::needed(*config)) {
+  if (config) {
     NullTrace trace;
     real::RealEnv checking(trace, 0);
     ORDEAL_TRY(server::ListenerSecurity::check(checking.env, *config));

@@ -42,7 +42,7 @@ std::string written(Write write) {
   write(bio.get());
   char* data = nullptr;
   const auto size = BIO_get_mem_data(bio.get(), &data);
-  return {data, static_cast<std::size_t>(size)};
+  return {data, data + size};
 }
 
 }  // namespace ordeal::real::openssl

@@ -1,6 +1,7 @@
 #include "broker/real/real_crypto.h"
 
 #include <fmt/format.h>
+#include <netdb.h>
 #include <openssl/http.h>
 #include <openssl/rand.h>
 #include <openssl/x509v3.h>
@@ -49,7 +50,7 @@ class OpenSslContext final : public env::TlsContext {
 };
 
 Status use_keys(SSL_CTX* context, const env::TlsOptions::Store& store) {
-  const Result<KeyStore> keys = parse_key_store(store, "");
+  const Result<KeyStore> keys = parse_key_store(store);
   if (!keys) return fail(keys.error());
   if (!keys->key) return fail(Errc::invalid_argument, store.name + ": it contains no private key");
   bool used = SSL_CTX_use_cert_and_key(context, keys->certificates.front().get(), keys->key.get(), nullptr, 1) == 1;
@@ -59,8 +60,8 @@ Status use_keys(SSL_CTX* context, const env::TlsOptions::Store& store) {
   return {};
 }
 
-Status use_authorities(SSL_CTX* context, const env::TlsOptions::Store& store) {
-  const Result<KeyStore> trusted = parse_key_store(store);
+Status use_authorities(SSL_CTX* context, const env::TlsOptions::Store& store, bool for_clients) {
+  const Result<KeyStore> trusted = for_clients ? parse_trust_store(store) : parse_key_store(store);
   if (!trusted) return fail(trusted.error());
   X509_STORE* authorities = SSL_CTX_get_cert_store(context);
   X509_STORE_set_flags(authorities, X509_V_FLAG_PARTIAL_CHAIN);  // as in Java, a trusted certificate need not be a root
@@ -119,7 +120,7 @@ Result<std::shared_ptr<const env::TlsContext>> RealCrypto::make_context(const en
   ORDEAL_TRY(use_ciphers(context.get(), options));
   if (!options.keys.name.empty()) ORDEAL_TRY(use_keys(context.get(), options.keys));
   if (!options.trusted.name.empty()) {
-    ORDEAL_TRY(use_authorities(context.get(), options.trusted));
+    ORDEAL_TRY(use_authorities(context.get(), options.trusted, options.server && options.verify != Verify::none));
   } else if (!options.server && SSL_CTX_set_default_verify_paths(context.get()) != 1) {
     return fail(Errc::invalid_argument, "the system's authorities cannot be loaded: " + openssl::take_error());
   }
@@ -154,6 +155,21 @@ Result<std::string> RealCrypto::download(const std::string& url) {
     }
   }
   return failure(fmt::format("the response exceeds {} bytes", kDownloadMax));
+}
+
+Result<std::vector<std::string>> RealCrypto::addresses_of(const std::string& host) {
+  const addrinfo hints{.ai_socktype = SOCK_STREAM};
+  addrinfo* first = nullptr;
+  if (const int error = getaddrinfo(host.c_str(), nullptr, &hints, &first); error != 0)
+    return fail(Errc::unreachable, fmt::format("{} cannot be resolved: {}", host, gai_strerror(error)));
+  std::vector<std::string> addresses;
+  for (const addrinfo* one = first; one != nullptr; one = one->ai_next) {
+    std::array<char, NI_MAXHOST> text{};
+    ORDEAL_CHECK(getnameinfo(one->ai_addr, one->ai_addrlen, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST) == 0);
+    addresses.emplace_back(text.data());
+  }
+  freeaddrinfo(first);
+  return addresses;
 }
 
 Bytes RealCrypto::random_bytes(std::size_t count) {

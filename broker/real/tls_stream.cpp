@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "broker/base/check.h"
+#include "broker/real/subject_name.h"
 
 namespace ordeal::real {
 namespace {
@@ -29,7 +30,7 @@ class OpenSslStream final : public env::TlsStream {
     SSL_set_bio(ssl_.get(), bio, bio);
   }
 
-  env::Task<Result<std::string>> handshake() override {
+  env::Task<Result<std::optional<env::Subject>>> handshake() override {
     for (bool first = true;; first = false) {
       ERR_clear_error();
       const int result = SSL_do_handshake(ssl_.get());
@@ -37,7 +38,7 @@ class OpenSslStream final : public env::TlsStream {
       const Status sent = co_await send_output();  // after a failure, this is the alert
       if (!progress) co_return fail(progress.error());
       if (!sent) co_return fail(sent.error());
-      if (result == 1) co_return peer_subject();
+      if (result == 1) co_return subject_of(SSL_get0_peer_certificate(ssl_.get()));
       ORDEAL_CO_TRY(co_await receive_input());
       if (first && unread_.front() != SSL3_RT_HANDSHAKE && unread_.front() != SSL3_RT_ALERT)
         co_return fail(Errc::invalid_argument, "this side uses TLS, but the peer does not");
@@ -117,14 +118,6 @@ class OpenSslStream final : public env::TlsStream {
     if (const auto verified = SSL_get_verify_result(ssl_.get()); verified != X509_V_OK)
       reason = fmt::format("the peer's certificate was rejected: {}", X509_verify_cert_error_string(verified));
     return fail(Errc::invalid_argument, "TLS: " + reason);
-  }
-
-  [[nodiscard]] std::string peer_subject() const {
-    const X509* certificate = SSL_get0_peer_certificate(ssl_.get());
-    if (certificate == nullptr) return "";
-    return openssl::written([&](BIO* to) {
-      X509_NAME_print_ex(to, X509_get_subject_name(certificate), 0, XN_FLAG_RFC2253 & ~ASN1_STRFLGS_ESC_MSB);
-    });
   }
 
   env::Task<Status> receive_input() {

@@ -1,6 +1,10 @@
 #include "broker/security/acls.h"
 
+#include <arpa/inet.h>
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <array>
 #include <set>
 #include <utility>
 
@@ -24,7 +28,8 @@ bool implies(Operation allowed, Operation requested) {
 }
 
 bool applies(const wire::AclBinding& acl, const Requester& who, Operation operation) {
-  if (acl.principal != who.principal && acl.principal != "User:*") return false;
+  if (acl.principal != who.principal && acl.principal != who.former_principal && acl.principal != "User:*")
+    return false;
   if (acl.host != who.host && acl.host != kWildcard) return false;
   return acl.operation == operation || acl.operation == Operation::all ||
          (acl.permission_type == Permission::allow && implies(acl.operation, operation));
@@ -40,6 +45,17 @@ bool matches_pattern(const wire::AclFilter& filter, const wire::AclBinding& acl)
 }
 
 }  // namespace
+
+// The zone is dropped, because Java gives its number and the C library its name.
+std::string java_address(const std::string& host) {
+  std::array<std::uint16_t, 8> groups{};
+  if (!host.contains(':') || inet_pton(AF_INET6, host.substr(0, host.find('%')).c_str(), groups.data()) != 1)
+    return host;
+  for (std::uint16_t& group : groups) group = ntohs(group);
+  std::string text = fmt::format("{:x}", fmt::join(groups, ":"));
+  if (!text.starts_with("0:0:0:0:0:ffff:")) return text;
+  return fmt::format("{}.{}.{}.{}", groups[6] / 256, groups[6] % 256, groups[7] / 256, groups[7] % 256);
+}
 
 std::optional<std::string> problem_of(const wire::AclBinding& acl) {
   if (!within(acl.resource_type, Resource::topic, Resource::user)) return "the resource type is invalid";
@@ -75,7 +91,8 @@ AclSet::AclSet(const std::vector<wire::AclBinding>& acls, bool open_without_acls
     : open_without_acls_(open_without_acls) {
   std::set<std::size_t> lengths;
   for (const wire::AclBinding& acl : acls) {
-    by_pattern_[{acl.resource_type, acl.pattern_type, acl.resource_name}].push_back(acl);
+    by_pattern_[{acl.resource_type, acl.pattern_type, acl.resource_name}].emplace_back(acl).host =
+        java_address(acl.host);
     if (acl.pattern_type == PatternType::prefixed) lengths.insert(acl.resource_name.size());
   }
   prefix_lengths_.assign(lengths.begin(), lengths.end());

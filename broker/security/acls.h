@@ -26,7 +26,11 @@ bool matches(const wire::AclFilter& filter, const wire::AclBinding& acl);
 struct Requester {
   std::string principal;
   std::string host;
+  std::string former_principal;  // another spelling, or empty
 };
+
+// Spells an IP address as Java does: IPv6 in full, and a mapped IPv4 address as IPv4. Other text is unchanged.
+std::string java_address(const std::string& host);
 
 class AclSet {
  public:

@@ -70,8 +70,9 @@ Status Authenticator::enable(env::Crypto& crypto, const std::string& mechanism, 
     plain_passwords_ = std::move(*users);
     return {};
   }
+  if (salt_secret_.empty()) salt_secret_ = new_nonce(crypto);
   for (const auto& [user, password] : *users) {
-    const std::string salt = new_nonce(crypto);
+    const std::string salt = scram_decoy(*hash, salt_secret_, user).salt;
     const std::string salted = salted_password(*hash, password, salt, kScramIterationsMin);
     scram_users_[{*hash, user}] = scram_credential(*hash, salted, salt, kScramIterationsMin);
   }
@@ -88,7 +89,7 @@ std::unique_ptr<SaslExchange> Authenticator::begin(const std::string& mechanism,
     std::optional<ScramCredential> credential = stored(of, user);
     if (const auto own = scram_users_.find({of, user}); !credential && own != scram_users_.end())
       credential = own->second;
-    return credential;
+    return credential.value_or(scram_decoy(of, salt_secret_, user));
   });
 }
 

@@ -39,6 +39,7 @@ class Authenticator {
   PrincipalRules rules_;
   std::vector<std::string> mechanisms_;
   ConfigMap plain_passwords_;
+  std::string salt_secret_;
   std::map<std::pair<ScramHash, std::string>, ScramCredential> scram_users_;
   std::unique_ptr<const TokenValidator> tokens_;
 };

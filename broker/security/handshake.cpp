@@ -7,7 +7,8 @@
 
 namespace ordeal::security {
 
-env::Task<Result<std::string>> start_tls(const env::TlsContext* context, StreamSlot stream, std::string host) {
+env::Task<Result<std::optional<env::Subject>>> start_tls(const env::TlsContext* context, StreamSlot stream,
+                                                         std::string host) {
   std::unique_ptr<env::TlsStream> wrapped = context->wrap(std::move(*stream), host);
   env::TlsStream* tls = wrapped.get();
   *stream = std::move(wrapped);

@@ -36,6 +36,16 @@ env::Task<Status> accept_sasl(LoginContext context, env::Stream* stream, Duratio
   }
 }
 
+Status identify(const std::optional<env::Subject>& subject, const PrincipalRules& rules, Session& session) {
+  if (!subject) return {};
+  const Result<std::string> user = rules.user_of(subject->name);
+  if (!user) return fail(user.error());
+  session.principal = "User:" + *user;
+  if (const auto former = rules.user_of(subject->former_name); former && *former != *user)
+    session.former_principal = "User:" + *former;
+  return {};
+}
+
 }  // namespace
 
 SaslLogin::SaslLogin(LoginContext context, std::optional<Session> previous)
@@ -125,12 +135,11 @@ env::Task<Status> accept_login(LoginContext context, StreamSlot stream, Duration
   const Authenticator& authenticator = *context.authenticator;
   const bool sasl = !authenticator.mechanisms().empty();
   if (authenticator.tls() != nullptr) {
-    Result<std::string> user = co_await start_tls(authenticator.tls(), stream, "");
-    const bool identified = user && !user->empty() && !sasl;
-    if (identified) user = authenticator.principal_rules().user_of(*user);
-    if (!user && user.error().code == Errc::invalid_argument) co_await context.env->scheduler.sleep_for(failure_delay);
-    if (!user) co_return fail(user.error());
-    if (identified) session->principal = "User:" + *user;
+    const auto subject = co_await start_tls(authenticator.tls(), stream, "");
+    Status done = subject ? Status{} : fail(subject.error());
+    if (subject && !sasl) done = identify(*subject, authenticator.principal_rules(), *session);
+    if (!done && done.error().code == Errc::invalid_argument) co_await context.env->scheduler.sleep_for(failure_delay);
+    if (!done) co_return done;
   }
   if (!sasl) co_return Status{};
   co_return co_await accept_sasl(context, stream->get(), failure_delay, session);

@@ -16,6 +16,7 @@ struct Session {
   std::string principal = "User:ANONYMOUS";
   std::string mechanism;  // empty without SASL
   Instant expires = kForever;
+  std::string former_principal;  // from Subject::former_name, or empty
 };
 
 struct LoginContext {

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <nlohmann/json.hpp>
+#include <set>
 
 #include "broker/base/base64.h"
 #include "broker/base/config_text.h"
@@ -61,7 +62,37 @@ bool names_audience(const json& claims, const std::vector<std::string>& expected
          });
 }
 
-// Returns null if the key is invalid.
+bool is_list_of_names(const json& value) {
+  return (value.is_string() || value.is_array()) &&
+         std::all_of(value.begin(), value.end(), std::mem_fn(&json::is_string));
+}
+
+bool is_valid_scope(const json& scope) {
+  if (!scope.is_string() && !scope.is_array()) return true;  // Kafka ignores it
+  std::set<std::string> seen{""};
+  return is_list_of_names(scope) && std::all_of(scope.begin(), scope.end(), [&](const json& one) {
+           return seen.emplace(config_text::trim(one.get<std::string>())).second;
+         });
+}
+
+Status check_claim_types(const json& claims) {
+  for (const auto& [name, value] : claims.items()) {
+    bool valid = true;
+    if (name == "nbf" || name == "iat") valid = value.is_number() && value >= 0 && value <= claims["exp"];
+    if (name == "iss" || name == "sub" || name == "jti") valid = value.is_string();
+    if (name == "aud") valid = is_list_of_names(value);
+    if (name == "scope") valid = is_valid_scope(value);
+    if (!valid && !value.is_null()) return config_text::wrong(fmt::format("the token's {} claim is invalid", name));
+  }
+  return {};
+}
+
+bool is_for_signatures(const json& key) {
+  if (key.contains("use") && key["use"] != "sig") return false;
+  return !key.contains("key_ops") || std::count(key["key_ops"].begin(), key["key_ops"].end(), "verify") > 0;
+}
+
+// Returns null if the key is invalid or too short.
 cjose_jwk_t* import_public_key(const json& key, const std::string& type) {
   json public_part{{"kty", type}, {"crv", text_member(key, "crv")}};
   for (const char* name : type == "RSA" ? std::array{"n", "e"} : std::array{"x", "y"}) {
@@ -70,6 +101,9 @@ cjose_jwk_t* import_public_key(const json& key, const std::string& type) {
     if (!is_base64url(number)) return nullptr;
     public_part[name] = number;
   }
+  const std::string modulus = decode_base64url(text_member(public_part, "n"));
+  if (type == "RSA" && modulus.size() - std::min(modulus.size(), modulus.find_first_not_of('\0')) < 2048 / 8)
+    return nullptr;
   const std::string text = public_part.dump();
   return cjose_jwk_import(text.data(), text.size(), nullptr);
 }
@@ -112,19 +146,25 @@ Result<std::unique_ptr<const TokenValidator>> TokenValidator::create(const Setti
   const json set = json::parse(file->second, nullptr, false);
   for (const json& key : set.contains("keys") ? set["keys"] : json::array()) {
     const std::string type = text_member(key, "kty");
-    if ((type != "RSA" && type != "EC") || text_member(key, "use") == "enc") continue;
-    cjose_jwk_t* jwk = import_public_key(key, type);
-    if (jwk == nullptr)
-      return config_text::wrong(fmt::format("{}: key '{}' is invalid", kJwksUrl, text_member(key, "kid")));
-    validator->keys_.push_back({text_member(key, "kid"), {jwk, cjose_jwk_release}});
+    if ((type != "RSA" && type != "EC") || !is_for_signatures(key)) continue;
+    // One invalid key must not keep the previous set in use, because that may have a revoked key.
+    if (cjose_jwk_t* jwk = import_public_key(key, type))
+      validator->keys_.push_back({text_member(key, "kid"), {jwk, cjose_jwk_release}});
   }
   if (validator->keys_.empty())
-    return config_text::wrong(fmt::format("{}: the content is not a JSON Web Key Set with an RSA or EC key", kJwksUrl));
+    return config_text::wrong(
+        fmt::format("{}: the content is not a JSON Web Key Set with a valid RSA or EC key", kJwksUrl));
   const auto setting = [&](std::string_view name) {
     return settings.text(fmt::format("sasl.oauthbearer.{}", name), "OAUTHBEARER");
   };
   validator->issuer_ = setting("expected.issuer");
+  // Kafka also refuses the default, but configurations of release 0.2 rely on it.
+  for (const auto& [key, value] : settings.values)
+    if (key.ends_with("allow.unverified.issuer") && setting("allow.unverified.issuer") == "false" &&
+        validator->issuer_.empty())
+      return config_text::wrong(key + "=false requires sasl.oauthbearer.expected.issuer");
   validator->audiences_ = config_text::split(setting("expected.audience"), ',');
+  validator->any_audience_ = validator->audiences_.empty() && setting("allow.unverified.audience") == "true";
   validator->subject_claim_ = setting("sub.claim.name");
   validator->skew_ms_ = 1000 * settings.number("sasl.oauthbearer.clock.skew.seconds", "OAUTHBEARER");
   return validator;
@@ -148,7 +188,8 @@ Result<std::string> TokenValidator::verified_payload(std::string_view token) con
     if (cjose_jws_verify(signed_token.get(), key.jwk.get(), nullptr)) return decode_base64url(parts[1]);
   }
   missed_key_ = missed_key_ || !known;
-  return config_text::wrong(known ? "the token's signature is invalid" : "the key that signed the token is unknown");
+  return config_text::wrong(known ? "the token's signature is invalid"
+                                  : "the key that signed the token is unknown or invalid");
 }
 
 Result<Identity> TokenValidator::validate(std::string_view token, WallMs now) const {
@@ -159,11 +200,14 @@ Result<Identity> TokenValidator::validate(std::string_view token, WallMs now) co
   if (!expires) return config_text::wrong("the token has no exp claim");
   if (*expires + skew_ms_ <= now) return config_text::wrong("the token has expired");
   if (time_member(claims, "nbf").value_or(0) > now + skew_ms_) return config_text::wrong("the token is not valid yet");
+  if (!time_member(claims, "iat")) return config_text::wrong("the token has no iat claim");
+  ORDEAL_TRY(check_claim_types(claims));
   if (!issuer_.empty() && text_member(claims, "iss") != issuer_)
     return config_text::wrong("the token has another issuer");
-  if (!audiences_.empty() && !names_audience(claims, audiences_))
-    return config_text::wrong("the token is for another audience");
-  std::string user = text_member(claims, subject_claim_);
+  const bool has_audience = claims.contains("aud") && !claims["aud"].is_null();
+  if (!any_audience_ && (has_audience || !audiences_.empty()) && !names_audience(claims, audiences_))
+    return config_text::wrong("the token's audience is not in sasl.oauthbearer.expected.audience");
+  std::string user(config_text::trim(text_member(claims, subject_claim_)));
   if (user.empty()) return config_text::wrong(fmt::format("the token has no {} claim", subject_claim_));
   return Identity{std::move(user), *expires > now ? *expires : *expires + skew_ms_};
 }

@@ -30,6 +30,7 @@ class TokenValidator {
   std::vector<Key> keys_;
   std::string issuer_;
   std::vector<std::string> audiences_;
+  bool any_audience_ = false;
   std::string subject_claim_;
   std::int64_t skew_ms_ = 0;
   mutable bool missed_key_ = false;

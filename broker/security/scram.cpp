@@ -110,7 +110,8 @@ class ScramExchange final : public SaslExchange {
       return config_text::wrong("the final SCRAM message is malformed or belongs to another exchange");
     transcript_ += message.substr(0, message.rfind(','));
     const std::string client_key = exclusive_or(proof, hmac(hash_, credential_.stored_key, transcript_));
-    if (!equal_secrets(hashed(hash_, client_key), credential_.stored_key)) return wrong_password(user_);
+    if (!equal_secrets(hashed(hash_, client_key), credential_.stored_key))
+      return credential_.stored_key.empty() ? unknown_user() : wrong_password(user_);
     return Step{"v=" + base64(hmac(hash_, credential_.server_key, transcript_)), Identity{user_, {}}};
   }
 
@@ -143,6 +144,10 @@ ScramCredential scram_credential(ScramHash hash, std::string_view salted, std::s
                                  std::int32_t iterations) {
   return {std::string(salt), iterations, hashed(hash, hmac(hash, salted, "Client Key")),
           hmac(hash, salted, "Server Key")};
+}
+
+ScramCredential scram_decoy(ScramHash hash, std::string_view secret, std::string_view user) {
+  return {.salt = base64(hmac(hash, secret, user).substr(0, 18)), .iterations = kScramIterationsMin};
 }
 
 std::unique_ptr<SaslExchange> scram_exchange(ScramHash hash, std::string nonce, FindScramCredential find) {

@@ -31,6 +31,10 @@ std::string salted_password(ScramHash hash, std::string_view password, std::stri
 ScramCredential scram_credential(ScramHash hash, std::string_view salted, std::string_view salt,
                                  std::int32_t iterations);
 
+// A credential for a user that does not exist, so that the exchange fails at the same step as with a wrong password.
+// Its salt depends only on the arguments.
+ScramCredential scram_decoy(ScramHash hash, std::string_view secret, std::string_view user);
+
 // A nonce must be unpredictable, printable and without commas.
 using FindScramCredential = std::function<std::optional<ScramCredential>(ScramHash hash, const std::string& user)>;
 std::unique_ptr<SaslExchange> scram_exchange(ScramHash hash, std::string nonce, FindScramCredential find);

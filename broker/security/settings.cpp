@@ -108,11 +108,14 @@ Result<env::TlsOptions> tls_options_of(const Settings& settings, bool server) {
   options.server = server;
   options.keys = store_of(settings, "keystore",
                           settings.text("ssl.keystore.key") + "\n" + settings.text("ssl.keystore.certificate.chain"));
+  options.keys.key_password = settings.text("ssl.key.password");
   options.trusted = store_of(settings, "truststore", settings.text("ssl.truststore.certificates"));
   options.verify_host = !settings.text("ssl.endpoint.identification.algorithm").empty();
   options.cipher_suites = config_text::split(settings.text("ssl.cipher.suites"), ',');
   ORDEAL_TRY(choose_versions(settings, options));
   if (server) {
+    if (settings.files.contains("ssl.truststore.location") && !settings.text("ssl.truststore.certificates").empty())
+      return config_text::wrong("ssl.truststore.location and ssl.truststore.certificates exclude each other");
     const std::string client_auth = settings.text("ssl.client.auth");
     options.verify = client_auth == "required"    ? Verify::required
                      : client_auth == "requested" ? Verify::requested

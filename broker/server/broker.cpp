@@ -137,6 +137,8 @@ replica::Options Broker::replica_options() const {
   options.high_watermark_checkpoint_interval = config_.high_watermark_checkpoint_interval;
   options.retention_check_interval = config_.retention_check_interval;
   options.flush_checkpoint_interval = config_.flush_offset_checkpoint_interval;
+  options.cleaner_interval =
+      1ms * std::clamp<std::int64_t>(config_text::number_in_force(config_.given, "log.cleaner.backoff.ms"), 10, INT32_MAX);
   options.fatal = fatal_;
   return options;
 }
@@ -191,7 +193,10 @@ env::Task<> load_acls_late(Policy* policy, env::Gate* gate) {
 
 void Broker::wire_up(meta::NodeConfig node) {
   if (names_authorizer(config_) || security_->authenticator(config_.controller_listener))
-    node.admit = [this](security::StreamSlot stream) { return admit_node(services_.get(), stream); };
+    node.admit = [this](security::StreamSlot stream) {
+      apply_dynamic_settings();
+      return admit_node(services_.get(), stream);
+    };
   node_ = std::make_unique<meta::Node>(security_->to_controllers(), std::move(node), *store_, switches_);
   replicas_ = std::make_unique<replica::ReplicaManager>(security_->to_brokers(), switches_,
                                                         replica::controller_link(*node_), replica_options());
@@ -219,6 +224,7 @@ env::Task<Status> Broker::bring_up() {
   Status node_up = co_await node_->start();
   if (!node_up) co_return fail(with_remedy(node_up.error(), config_.metadata_dir));
   node_started_ = true;
+  apply_dynamic_settings();  // other nodes may accept only a changed certificate
   if (ListenerSecurity::needed(config_)) gate_.spawn(security_->keep_current(&gate_), "broker.credentials");
   if (metrics_endpoint_) ORDEAL_CO_TRY(metrics_endpoint_->listen(*config_.metrics_listener));
   Status logs_up = co_await replicas_->open();
@@ -232,6 +238,7 @@ env::Task<Status> Broker::bring_up() {
   }
   co_await replicas_->start(node_->image());
   if (stopping_) co_return fail(Errc::closed, "stopping");
+  apply_dynamic_settings();
   gate_.spawn(follow_image(), "broker.image");
   if (const auto every = config_text::number_in_force(config_.given, "ordeal.auto.balance.interval.ms"); every > 0)
     gate_.spawn(keep_balanced(&env_, node_.get(), &gate_, std::chrono::milliseconds(every)), "broker.balance");
@@ -262,6 +269,14 @@ env::Task<Status> Broker::wait_registered() {
   co_return fail(Errc::closed, "stopping");
 }
 
+void Broker::apply_dynamic_settings() {
+  const meta::ImagePtr image = node_->image();
+  ConfigMap here = image->configs_of({meta::kBrokerResource, std::to_string(config_.node_id)});
+  ConfigMap for_all = image->configs_of({meta::kBrokerResource, ""});
+  if (here != config_.changed_here || for_all != config_.changed_for_all)
+    take_changes(config_, std::move(here), std::move(for_all));
+}
+
 env::Task<> Broker::follow_image() {
   Offset applied = -1;
   while (!gate_.closing()) {
@@ -272,10 +287,7 @@ env::Task<> Broker::follow_image() {
     }
     applied = image->offset();
     if (metrics_) metrics_->follow(image);
-    ConfigMap here = image->configs_of({meta::kBrokerResource, std::to_string(config_.node_id)});
-    ConfigMap for_all = image->configs_of({meta::kBrokerResource, ""});
-    if (here != config_.changed_here || for_all != config_.changed_for_all)
-      take_changes(config_, std::move(here), std::move(for_all));
+    apply_dynamic_settings();
     co_await replicas_->on_image(image);
     coordinators_->on_image(image);
   }

@@ -59,6 +59,7 @@ class Broker {
   void wire_up(meta::NodeConfig node);
   env::Task<Status> open_stores(meta::NodeConfig& node);
   env::Task<Status> wait_registered();
+  void apply_dynamic_settings();
   env::Task<> follow_image();
   env::Task<> leave_cluster();
   env::Task<> tear_down(bool controlled);

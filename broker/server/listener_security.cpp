@@ -6,6 +6,7 @@
 
 #include "broker/base/config_listeners.h"
 #include "broker/base/config_text.h"
+#include "broker/server/connection_quotas.h"
 
 namespace ordeal::server {
 namespace {
@@ -60,7 +61,7 @@ Status ListenerSecurity::check(env::Env& env, const BrokerConfig& config) {
                  : fail(settings.error());
     if (!made) return fail(made.error().at("listener " + listener.name));
   }
-  return {};
+  return ConnectionQuotas::check(env, config);
 }
 
 env::Task<Status> ListenerSecurity::load() {
@@ -69,6 +70,13 @@ env::Task<Status> ListenerSecurity::load() {
     const Status loaded = co_await reload(listener);
     if (!loaded) co_return fail(loaded.error().at("listener " + listener.name));
   }
+  co_return Status{};
+}
+
+env::Task<Status> ListenerSecurity::apply_settings(std::string listener) {
+  while (authenticator(listener) &&
+         authenticator(listener)->settings().values != security_settings_of(*config_, listener))
+    ORDEAL_CO_TRY(co_await reload(*std::ranges::find(config_->listeners, listener, &ListenerAddress::name)));
   co_return Status{};
 }
 

@@ -20,12 +20,14 @@ class ListenerSecurity {
   ListenerSecurity(env::Env& env, const BrokerConfig& config);
 
   static bool needed(const BrokerConfig& config);  // whether any listener has TLS or SASL
-  // Reads and validates all files, without using them. May block.
+  // Reads and validates all files and host names, without using them. May block.
   static Status check(env::Env& env, const BrokerConfig& config);
 
   env::Task<Status> load();
-  // Applies replaced files and changed settings to new connections until the gate closes. If the new ones are invalid,
-  // the previous ones stay in use.
+  // Applies changed settings. While this fails, the listener must admit nobody.
+  env::Task<Status> apply_settings(std::string listener);
+  // Applies replaced files to new connections until the gate closes. If one is invalid, its previous content stays in
+  // use.
   env::Task<> keep_current(env::Gate* gate);
 
   // Returns null for a PLAINTEXT listener.

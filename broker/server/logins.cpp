@@ -7,6 +7,39 @@
 #include "broker/server/security_records.h"
 
 namespace ordeal::server {
+namespace {
+
+Status authorize_node(Services& services, const security::Session& session, const Endpoint& peer) {
+  if (services.policy.access_of(session, peer).allows(security::Operation::cluster_action, security::Resource::cluster))
+    return {};
+  const Error denied{Errc::refused, session.principal + " may not act as a node: add it to super.users"};
+  report_failed_login(services, services.config.controller_listener, peer, denied);
+  return fail(denied);
+}
+
+// Delivers no more input once the peer has lost its right.
+class NodeStream final : public env::Stream {
+ public:
+  NodeStream(Services& services, security::Session session, std::unique_ptr<env::Stream> transport)
+      : services_(&services), session_(std::move(session)), transport_(std::move(transport)) {}
+
+  env::Task<Result<std::size_t>> read_some(MutableByteView buffer) override {
+    const Result<std::size_t> count = co_await transport_->read_some(buffer);
+    if (count) ORDEAL_CO_TRY(authorize_node(*services_, session_, peer()));
+    co_return count;
+  }
+  env::Task<Status> write(std::span<const ByteView> parts) override { return transport_->write(parts); }
+  void close() override { transport_->close(); }
+  [[nodiscard]] Endpoint peer() const override { return transport_->peer(); }
+  [[nodiscard]] Endpoint local() const override { return transport_->local(); }
+
+ private:
+  Services* services_;
+  security::Session session_;
+  std::unique_ptr<env::Stream> transport_;
+};
+
+}  // namespace
 
 security::LoginContext login_context(Services& services, const std::string& listener) {
   security::LoginContext context{&services.env};
@@ -37,6 +70,13 @@ void report_failed_login(Services& services, const std::string& listener, const 
 
 env::Task<Result<security::Session>> authenticate(Services* services, std::string listener,
                                                   security::StreamSlot stream) {
+  if (services->listeners != nullptr) {
+    const Status applied = co_await services->listeners->apply_settings(listener);
+    if (!applied) {
+      report_failed_login(*services, listener, (*stream)->peer(), applied.error());
+      co_return fail(applied.error());
+    }
+  }
   security::Session session;
   const security::LoginContext context = login_context(*services, listener);
   if (!context.authenticator) co_return session;
@@ -53,14 +93,10 @@ env::Task<Status> admit_node(Services* services, security::StreamSlot stream) {
   const std::string& listener = services->config.controller_listener;
   const Result<security::Session> session = co_await authenticate(services, listener, stream);
   if (!session) co_return fail(session.error());
-  const Endpoint peer = (*stream)->peer();
-  if (services->policy.access_of(session->principal, peer)
-          .allows(security::Operation::cluster_action, security::Resource::cluster))
-    co_return Status{};
-  const Error denied{Errc::refused, session->principal + " may not act as a node: add it to super.users"};
-  report_failed_login(*services, listener, peer, denied);
-  co_await services->env.scheduler.sleep_for(login_failure_delay(services->config));
-  co_return fail(denied);
+  *stream = std::make_unique<NodeStream>(*services, *session, std::move(*stream));
+  const Status allowed = authorize_node(*services, *session, (*stream)->peer());
+  if (!allowed) co_await services->env.scheduler.sleep_for(login_failure_delay(services->config));
+  co_return allowed;
 }
 
 }  // namespace ordeal::server

@@ -1,6 +1,7 @@
 #include "broker/server/policy.h"
 
 #include "broker/base/config_text.h"
+#include "broker/security/login.h"
 #include "broker/server/listener_security.h"
 #include "broker/server/security_records.h"
 
@@ -33,11 +34,11 @@ void Policy::follow_image() {
   quotas_ = stored_quotas(*image);
 }
 
-security::Access Policy::access_of(const std::string& principal, const Endpoint& peer) {
-  if (!has_authorizer_ || ignores_acls_ || super_users_.contains(principal)) return {};
+security::Access Policy::access_of(const security::Session& session, const Endpoint& peer) {
+  if (!has_authorizer_ || ignores_acls_) return {};
+  if (super_users_.contains(session.principal) || super_users_.contains(session.former_principal)) return {};
   follow_image();
-  constexpr std::string_view kMappedIpv4 = "::ffff:";
-  return {acls_, {principal, peer.host.substr(peer.host.starts_with(kMappedIpv4) ? kMappedIpv4.size() : 0)}};
+  return {acls_, {session.principal, security::java_address(peer.host), session.former_principal}};
 }
 
 std::optional<security::Quota> Policy::quota_of(const Call& call, std::string_view key) {

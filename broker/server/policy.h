@@ -11,6 +11,10 @@
 #include "broker/security/quotas.h"
 #include "broker/server/call.h"
 
+namespace ordeal::security {
+struct Session;
+}
+
 namespace ordeal::server {
 
 class Policy {
@@ -18,7 +22,7 @@ class Policy {
   Policy(const BrokerConfig& config, const meta::Metadata& metadata);
 
   [[nodiscard]] bool has_authorizer() const { return has_authorizer_; }
-  security::Access access_of(const std::string& principal, const Endpoint& peer);
+  security::Access access_of(const security::Session& session, const Endpoint& peer);
   std::optional<security::Quota> quota_of(const Call& call, std::string_view key);
   security::Throttles& throttles() { return throttles_; }
 

@@ -108,6 +108,22 @@ TEST_CASE("connections count towards the limit of their address before they log 
   it.run(exceed_connections(&it));
 }
 
+env::Task<> wait_for_admission(const SecuredBroker* it) {
+  const Instant began = it->now();
+  const std::shared_ptr<Wire> first = co_await it->open_as("a");
+  it->client->scheduler.call_at(began + 1s, [first] { first->close(); });
+  (void)co_await it->open_as("a");
+  CHECK(it->now() >= began + 1s);
+}
+
+TEST_CASE("a connection waits for the limit of its listener, and for the creation rate") {
+  for (const char* key : {"listener.name.client.max.connections", "listener.name.client.max.connection.creation.rate",
+                          "max.connection.creation.rate"}) {
+    SecuredBroker it(ConfigMap{{key, "1"}});
+    it.run(wait_for_admission(&it));
+  }
+}
+
 env::Task<> renew_sessions(const SecuredBroker* it) {
   const auto renewed = co_await it->open_as("a");
   const auto expired = co_await it->open_as("a");

@@ -4,8 +4,6 @@
 #include <algorithm>
 
 #include "broker/base/check.h"
-#include "broker/base/config_keys.h"
-#include "broker/base/config_text.h"
 #include "broker/base/mark.h"
 
 namespace ordeal::server {
@@ -45,8 +43,8 @@ env::Task<> Server::accept_loop(std::string name, env::Listener& listener) {
       if (!go_on) co_return;
       continue;
     }
-    const std::string host = for_brokers ? "" : (*stream)->peer().host;
-    if (const auto open = by_host_.find(host); (open == by_host_.end() ? 0 : open->second) >= connections_allowed(host)) {
+    const std::string host = for_brokers ? "" : security::java_address((*stream)->peer().host);
+    if (const bool admitted = co_await quotas_.admits(host); !admitted) {
       services_.env.trace.warn("connection.limit", {{"listener", name}, {"peer", host}});
       continue;
     }
@@ -58,38 +56,29 @@ env::Task<> Server::accept_loop(std::string name, env::Listener& listener) {
                                                     {"open", static_cast<std::int64_t>(connections_.size())}});
       if (enters) close_quietest_client();
     }
-    while (full() && !enters && !draining_) {
-      co_await closed_.wait();
+    while (!draining_) {
+      const Instant opening = full() && !enters ? kForever : quotas_.next_opening(name, host);
+      if (opening <= services_.env.scheduler.now()) break;
+      co_await closed_.wait(std::min(opening, services_.in(1s)));  // a limit may be raised
     }
     if (draining_) co_return;
     const std::uint64_t id = next_id_++;
     auto connection = std::make_shared<Connection>(services_, std::move(*stream), name, limits_);
     connections_.emplace(id, connection);
-    ++by_host_[host];
+    quotas_.on_open(name, host);
     gate_.spawn(serve(id, std::move(connection), host), "connection");
   }
 }
 
 env::Task<> Server::serve(std::uint64_t id, std::shared_ptr<Connection> connection, std::string host) {
   co_await connection->run();
-  if (--by_host_.at(host) == 0) by_host_.erase(host);
+  quotas_.on_close(connection->listener(), host);
   connections_.erase(id);
   closed_.notify_all();
 }
 
 bool Server::only_for_brokers(const std::string& listener) const {
   return listener == services_.config.inter_broker_listener && listener != services_.config.client_listener().name;
-}
-
-// An empty host stands for the brokers.
-std::int64_t Server::connections_allowed(const std::string& host) const {
-  if (host.empty()) return std::numeric_limits<std::int64_t>::max();
-  const auto setting = [&](std::string_view key) { return config_keys::synonyms_of(services_.config, {key}).front().value; };
-  for (const std::string& entry : config_text::split(setting("max.connections.per.ip.overrides"), ',')) {
-    const std::size_t colon = entry.rfind(':');
-    if (entry.substr(0, colon) == host) return config_text::to_integer(entry.substr(colon + 1)).value_or(0);
-  }
-  return *config_text::to_integer(setting("max.connections.per.ip"));
 }
 
 void Server::close_quietest_client() {

@@ -11,6 +11,7 @@
 
 #include "broker/env/sync.h"
 #include "broker/server/connection.h"
+#include "broker/server/connection_quotas.h"
 #include "broker/server/services.h"
 
 namespace ordeal::server {
@@ -33,7 +34,6 @@ class Server {
   env::Task<> accept_loop(std::string name, env::Listener& listener);
   env::Task<> serve(std::uint64_t id, std::shared_ptr<Connection> connection, std::string host);
   bool only_for_brokers(const std::string& listener) const;
-  std::int64_t connections_allowed(const std::string& host) const;
   bool idle() const;
   bool full() const { return connections_.size() >= static_cast<std::size_t>(services_.config.max_connections); }
   void close_quietest_client();
@@ -42,7 +42,7 @@ class Server {
   ConnectionLimits limits_;
   std::map<std::string, std::unique_ptr<env::Listener>> listeners_;
   std::map<std::uint64_t, std::shared_ptr<Connection>> connections_;
-  std::map<std::string, std::int64_t> by_host_;  // the number of client connections
+  ConnectionQuotas quotas_{services_.env, services_.config};
   std::uint64_t next_id_ = 1;
   bool draining_ = false;
   env::Gate gate_;

@@ -16,7 +16,7 @@ class ModelledTls final : public env::TlsStream {
   ModelledTls(env::TlsOptions options, std::unique_ptr<env::Stream> transport, std::string host)
       : options_(std::move(options)), transport_(std::move(transport)), host_(std::move(host)) {}
 
-  env::Task<Result<std::string>> handshake() override {
+  env::Task<Result<std::optional<env::Subject>>> handshake() override {
     using Verify = env::TlsOptions::Verify;
     std::string hello = std::string(kHello) + options_.keys.content;
     hello.resize(kHelloSize, ' ');
@@ -25,12 +25,13 @@ class ModelledTls final : public env::TlsStream {
     ORDEAL_CO_TRY(co_await transport_->read_exact(received));
     if (!as_text(received).starts_with(kHello)) co_return config_text::wrong("TLS: the peer does not use it");
     const std::vector<std::string> certificate = config_text::split(as_text(received).substr(kHello.size()), '|');
-    if (options_.verify == Verify::none || (options_.verify == Verify::requested && certificate.empty())) co_return "";
+    if (options_.verify == Verify::none || (options_.verify == Verify::requested && certificate.empty()))
+      co_return std::nullopt;
     const bool valid = certificate.size() == 3 &&
                        std::ranges::count(config_text::split(options_.trusted.content, ','), certificate[1]) > 0 &&
                        (options_.server || !options_.verify_host || certificate[2] == host_);
     if (!valid) co_return config_text::wrong("TLS: the peer's certificate was rejected");
-    co_return certificate[0];
+    co_return env::Subject{certificate[0], certificate[0]};
   }
 
   env::Task<Result<std::size_t>> read_some(MutableByteView buffer) override { return transport_->read_some(buffer); }

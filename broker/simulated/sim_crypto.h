@@ -14,6 +14,7 @@ class SimCrypto final : public env::Crypto {
 
   Result<std::shared_ptr<const env::TlsContext>> make_context(const env::TlsOptions& options) override;
   Result<std::string> download(const std::string& url) override;
+  Result<std::vector<std::string>> addresses_of(const std::string& host) override { return std::vector{host}; }
   Bytes random_bytes(std::size_t count) override;
 
  private:

@@ -102,6 +102,26 @@ class Credentials:
             del settings["security.protocol"]
         return settings | (self._sasl_settings(users, listeners) if users else {})
 
+    def restrict(self, listeners: Collection[str], given: Mapping[str, str]) -> dict[str, str]:
+        """Returns the settings with which the user's own ones prevail over those of generate(), and adapts the client to them."""
+        client, settings = self.client, {}
+        if client.mechanism and given.keys() & {"sasl.jaas.config", "listener.name.client.sasl.jaas.config"}:
+            raise usage("--set sasl.jaas.config would have no effect with --user", "set listener.name.client.MECHANISM.sasl.jaas.config")
+        for key in given.keys() & {"ssl.client.auth", "sasl.enabled.mechanisms"}:
+            settings |= {f"listener.name.{listener.lower()}.{key}": given[key] for listener in listeners}
+        in_force = settings | dict(given)
+        if client.mechanism and (common := given.get("sasl.enabled.mechanisms")) is not None:
+            if not (usable := [name for name in LOGIN_MODULES if name in common]):
+                raise usage(f"--set sasl.enabled.mechanisms={common}: --user needs one of {', '.join(LOGIN_MODULES)}")
+            settings |= {f"sasl.mechanism.{role}.protocol": usable[0] for role in ("inter.broker", "controller")}
+        if client.mechanism:
+            enabled = in_force.get("listener.name.client.sasl.enabled.mechanisms", "")
+            client = replace(client, mechanism=next((name for name in LOGIN_MODULES if name in enabled), client.mechanism))
+        if client.tls and in_force.get("listener.name.client.ssl.client.auth") == "required":
+            client = replace(client, identity=str(self.directory / "client.pem"))
+        self._publish(client)
+        return settings
+
     def _make_certificates(self, hosts: list[str], with_spare: bool) -> None:
         """The spare certificate of the brokers is from a second authority, which is trusted as well."""
         _run("ordeal-broker", "--make-certificates", str(self.directory), *hosts)

@@ -26,7 +26,7 @@ class Authority:
     def issue(self, subject, address="127.0.0.1", days=2):
         """Returns a PEM file with a key and its certificate."""
         file = self.directory / f"{len(list(self.directory.iterdir()))}.pem"
-        request = openssl("req", *NEW_KEY, "-subj", subject, "-addext", f"subjectAltName=IP:{address}", "-keyout", file)
+        request = openssl("req", *NEW_KEY, "-utf8", "-subj", subject, "-addext", f"subjectAltName=critical,IP:{address}", "-keyout", file)
         signer = ("-CA", self.certificate, "-CAkey", self.key)
         signed = openssl("x509", "-req", *signer, "-days", days, "-copy_extensions", "copy", data=request)
         file.write_bytes(file.read_bytes() + signed)
@@ -34,9 +34,9 @@ class Authority:
 
 
 class Issuer:
-    def __init__(self, key_file):
+    def __init__(self, key_file, bits=2048):
         self.key = key_file
-        openssl("genrsa", "-out", key_file, 2048)
+        openssl("genrsa", "-out", key_file, bits)
         modulus = bytes.fromhex(openssl("rsa", "-in", key_file, "-noout", "-modulus").decode().partition("=")[2])
         self.key_set = json.dumps({"keys": [{"kty": "RSA", "kid": key_file.name, "n": base64url(modulus), "e": "AQAB"}]})
 

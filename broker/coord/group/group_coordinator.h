@@ -49,6 +49,7 @@ class GroupCoordinator {
     std::int16_t version = 0;  // of the request
     std::string id;
     std::string host;  // "/10.0.0.1", as Kafka shows it
+    std::function<bool(const std::string& topic)> may_read = {};  // empty if there is no restriction
   };
 
   // `env`, `log`, `config` and `switches` must outlive it; destroy it after stop() has returned.

@@ -72,7 +72,7 @@ env::Task<wire::ConsumerGroupHeartbeatResponse> GroupCoordinator::consumer_heart
   }
   [[maybe_unused]] const std::shared_ptr<TopicPattern> owned_until_decided =
       co_await prepare_pattern(&env_.scheduler, &catalog_, request.subscribed_topic_regex.value_or(""));
-  Caller caller{client.version, std::move(client.id), std::move(client.host), {}};
+  Caller caller{client.version, std::move(client.id), std::move(client.host), {}, std::move(client.may_read)};
   if (request.member_id.empty()) caller.fresh = draw_uuid(env_.random);
   Runtime::Decide decide = [request = std::move(request), caller = std::move(caller)](Shard& shard, Token token,
                                                                                       const Now& now) {

@@ -41,6 +41,7 @@ struct Caller {
   std::string client_id;
   std::string client_host;  // "/10.0.0.1", as Kafka shows it
   Uuid fresh;               // random: makes a new member's id
+  std::function<bool(const std::string& topic)> may_read = {};  // empty if there is no restriction
 };
 
 class GroupShard final : public Shard {

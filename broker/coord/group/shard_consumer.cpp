@@ -135,11 +135,12 @@ ConsumerBeatResponse GroupShard::consumer_stays(Effects& out, Group& group, cons
       change.replace(std::string(*before), member_id);
   }
   const ConsumerMember* known = state.member(member_id);
-  const ConsumerMember member = updated_from_request(known != nullptr ? *known : ConsumerMember{}, request, caller);
+  ConsumerMember member = updated_from_request(known != nullptr ? *known : ConsumerMember{}, request, caller);
   if (request.subscribed_topic_regex && (known == nullptr || known->pattern != member.pattern)) {
     if (const Status valid = catalog_.pattern(*request.subscribed_topic_regex)->validity(); !valid)
       return error_response(Code::invalid_regular_expression, "SubscribedTopicRegex: " + valid.error().text);
   }
+  member.denied = group.watch.subscriptions.denied(member, catalog_, caller.may_read);
 
   const CurrentAssignment before = state.assignment_of(member_id);
   const bool resubscribed = change.update(member_id, member);

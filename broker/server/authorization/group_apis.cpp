@@ -19,7 +19,7 @@ Authorization<typename Request::Response> authorize_heartbeat(const Rights& righ
   for (const std::string& topic : request.subscribed_topic_names.value_or(std::vector<std::string>{}))
     if (!denied(error)) error = rights.topic(Operation::describe, topic);
   if (denied(error)) return {Response{.error_code = error}, {}};
-  // A pattern matches topics regardless of ACLs (KAFKA-19147).
+  // An assignment can be older than a denial (KAFKA-19147).
   return {{}, [&rights](Response& response) {
             if (!response.assignment) return;
             std::erase_if(response.assignment->topic_partitions, [&](const auto& one) {

@@ -8,6 +8,7 @@
 
 #include "broker/base/mark.h"
 #include "broker/meta/control.pb.h"
+#include "broker/server/handlers/access_changes.h"
 #include "broker/server/handlers/handlers.h"
 
 namespace ordeal::server {
@@ -185,6 +186,10 @@ env::Task<std::vector<AlterAnswer>> alter(Services& services, std::vector<Altere
     if (replace && asked.resource_type == static_cast<std::int8_t>(ConfigResourceType::broker_logger))
       refused = answer_to(asked, ErrorCode::invalid_request, "levels of loggers are changed one by one");
     if (!refused) refused = refused_here(services, asked, times.at({asked.resource_type, asked.resource_name}));
+    if (!refused) {
+      const Status usable = co_await check_access_change(&services, asked, replace);
+      if (!usable) refused = answer_to(asked, ErrorCode::invalid_request, usable.error().text);
+    }
     if (refused) {
       ORDEAL_MARK("server.alter_configs_refused");
       answers[i] = std::move(*refused);

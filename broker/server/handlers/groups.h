@@ -9,7 +9,16 @@
 namespace ordeal::server {
 
 inline coord::group::GroupCoordinator::Client client_of(const Call& call) {
-  return {call.version, call.client_id, "/" + call.peer.host};
+  return {call.version, call.client_id, "/" + security::java_address(call.peer.host)};
+}
+
+inline coord::group::GroupCoordinator::Client subscriber_of(const Services& services, const Call& call) {
+  auto client = client_of(call);
+  if (!call.access.restricted() || services.switches->is_on(mutation::Bug::acl_regex_reveals_topics)) return client;
+  client.may_read = [access = call.access](const std::string& topic) {
+    return access.allows(security::Operation::read, security::Resource::topic, topic);
+  };
+  return client;
 }
 
 // NOLINTBEGIN(bugprone-macro-parentheses): the arguments are parts of names
@@ -22,7 +31,8 @@ inline coord::group::GroupCoordinator::Client client_of(const Call& call) {
 ORDEAL_FORWARD(JoinGroup, join_group, groups->join, client_of(call))
 ORDEAL_FORWARD(Heartbeat, heartbeat, groups->heartbeat)
 ORDEAL_FORWARD(LeaveGroup, leave_group, groups->leave, call.version)
-ORDEAL_FORWARD(ConsumerGroupHeartbeat, consumer_group_heartbeat, groups->consumer_heartbeat, client_of(call))
+ORDEAL_FORWARD(ConsumerGroupHeartbeat, consumer_group_heartbeat, groups->consumer_heartbeat,
+               subscriber_of(services, call))
 ORDEAL_FORWARD(ConsumerGroupDescribe, consumer_group_describe, groups->describe_consumers)
 ORDEAL_FORWARD(ShareGroupHeartbeat, share_group_heartbeat, groups->share_heartbeat, client_of(call))
 ORDEAL_FORWARD(ShareGroupDescribe, share_group_describe, groups->describe_shares)

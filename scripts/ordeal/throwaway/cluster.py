@@ -212,6 +212,7 @@ class Broker:
         settings = self.credentials.generate(LISTENERS, hosts, self._users)
         if not self._users:
             settings["listener.name.client.ssl.client.auth"] = "requested"
+        settings |= self.credentials.restrict(LISTENERS, {key.strip(): str(value).strip() for key, value in self._settings.items()})
         return settings | ({"authorizer.class.name": AUTHORIZER} if self._acls else {})
 
     def _acquire_directory(self) -> None:

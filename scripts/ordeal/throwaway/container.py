@@ -45,6 +45,7 @@ def unknown_variables(environment: Mapping[str, str]) -> list[str]:
 
 @dataclass
 class Listener:
+    host: str
     port: int
     protocol: str
     advertised: str
@@ -57,14 +58,14 @@ class ImageBroker(Broker):
         (name, self._first), *others = listeners.items()
         renamed = {key.replace(f"listener.name.{name.lower()}.", "listener.name.client."): value for key, value in settings.items()}
         self._super_users = renamed.pop("super.users", "")
-        super().__init__(host="0.0.0.0", port=self._first.port, advertise=self._first.advertised, data=data, settings=renamed)
+        super().__init__(host=self._first.host, port=self._first.port, advertise=self._first.advertised, data=data, settings=renamed)
         self._others = dict(others)
 
     def _places(self, ports: contextlib.ExitStack) -> list[dict[str, object]]:
         (place,) = super()._places(ports)
         for name, listener in self._others.items():
-            advertised = re.sub("^:", "localhost:", listener.advertised or f":{listener.port}")
-            place["listeners"] = f"{place['listeners']},{name}://0.0.0.0:{listener.port}"
+            advertised = re.sub(r"^(0\.0\.0\.0|\[::])?:", "localhost:", listener.advertised or f"{listener.host}:{listener.port}")
+            place["listeners"] = f"{place['listeners']},{name}://{listener.host}:{listener.port}"
             place["advertised.listeners"] = f"{place['advertised.listeners']},{name}://{advertised}"
         return [place]
 
@@ -83,7 +84,8 @@ class ImageBroker(Broker):
 
 def broker_of(environment: Mapping[str, str]) -> Broker:
     given = {key_of(name): value for name, value in environment.items() if sets_broker(name)}
-    ports = dict(re.findall(r"([\w-]+)://[^,]*:(\d+)", given.get("listeners", "PLAINTEXT://:9092")))
+    bound = re.findall(r"([\w-]+)://([^,]*):(\d+)", given.get("listeners", "PLAINTEXT://:9092"))
+    hosts, ports = {name: host or "0.0.0.0" for name, host, _ in bound}, {name: port for name, _, port in bound}
     inner = given.get("inter.broker.listener.name")
     names = sorted(
         ports.keys() - {given.get("controller.listener.names")}, key=lambda name: (name != "CLIENT", name == inner, ports[name].zfill(5))
@@ -98,7 +100,7 @@ def broker_of(environment: Mapping[str, str]) -> Broker:
     settings = {key: value for key, value in given.items() if key not in WIRING}
     if cluster := environment.get("CLUSTER_ID"):
         settings["cluster.id"] = cluster
-    listeners = {name: Listener(int(ports[name]), protocols.get(name, name), advertised.get(name, "")) for name in names}
+    listeners = {name: Listener(hosts[name], int(ports[name]), protocols.get(name, name), advertised.get(name, "")) for name in names}
     return ImageBroker(listeners, given.get("log.dirs"), settings)
 
 

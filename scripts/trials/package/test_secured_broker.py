@@ -173,9 +173,9 @@ def test_a_key_set_is_downloaded_again_for_an_unknown_key(tmp_path):
         threading.Thread(target=server.serve_forever, daemon=True).start()
         settings = {"sasl.enabled.mechanisms": "OAUTHBEARER", JWKS: f"http://127.0.0.1:{server.server_port}/keys"}
         with with_client_listener("SASL_PLAINTEXT", settings) as broker:
-            assert token_error(broker, old.token()) == ""
+            assert token_error(broker, old.token(aud=None)) == ""
             (tmp_path / "keys").write_text(new.key_set)
-            until(lambda: token_error(broker, new.token()) == "", 30, "the new key")
+            until(lambda: token_error(broker, new.token(aud=None)) == "", 30, "the new key")
             assert "unknown" in token_error(broker, old.token())
         server.shutdown()
 

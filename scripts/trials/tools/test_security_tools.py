@@ -52,6 +52,7 @@ def test_java_logs_in_with_a_token_and_renews_its_session(tools, tmp_path, monke
         "listener.security.protocol.map": "CLIENT:SASL_PLAINTEXT,REPLICATION:PLAINTEXT,CONTROLLER:PLAINTEXT",
         "sasl.enabled.mechanisms": "OAUTHBEARER",
         "sasl.oauthbearer.jwks.endpoint.url": (tmp_path / "keys").as_uri(),
+        "sasl.oauthbearer.expected.audience": "kafka",
         "connections.max.reauth.ms": 1000,
     }
     login = {

@@ -15,26 +15,16 @@
 namespace ordeal::program {
 namespace {
 
-Result<std::string> to_pem(const env::TlsOptions::Store& store, const real::KeyPassword& key_password) {
+Result<std::string> to_pem(const env::TlsOptions::Store& store) {
   if (store.name.empty()) return "";
-  const Result<real::KeyStore> parsed = real::parse_key_store(store, key_password);
+  const Result<real::KeyStore> parsed = real::parse_key_store(store);
   if (!parsed) return fail(parsed.error());
-  if (key_password && !parsed->key) return fail(Errc::invalid_argument, store.name + ": it contains no private key");
+  if (store.key_password && !parsed->key)
+    return fail(Errc::invalid_argument, store.name + ": it contains no private key");
   return real::openssl::written([&](BIO* to) {
-    if (key_password) PEM_write_bio_PrivateKey(to, parsed->key.get(), nullptr, nullptr, 0, nullptr, nullptr);
+    if (store.key_password) PEM_write_bio_PrivateKey(to, parsed->key.get(), nullptr, nullptr, 0, nullptr, nullptr);
     for (const auto& certificate : parsed->certificates) PEM_write_bio_X509(to, certificate.get());
   });
-}
-
-// Replaces the keystore with its PEM text, which it returns. A key in a JKS store may have a password of its own.
-Result<std::string> convert_keystore(security::Settings& settings) {
-  if (!uses_tls(settings.protocol)) return "";
-  const Result<env::TlsOptions> tls = security::tls_options_of(settings, false);
-  if (!tls) return fail(tls.error());
-  Result<std::string> pem = to_pem(tls->keys, settings.text("ssl.key.password"));
-  if (const auto file = settings.files.find("ssl.keystore.location"); pem && file != settings.files.end())
-    file->second = *pem;
-  return pem;
 }
 
 Result<nlohmann::json> describe_credentials(const std::string& path) {
@@ -42,8 +32,6 @@ Result<nlohmann::json> describe_credentials(const std::string& path) {
   real::RealEnv world(trace, 0);
   Result<security::Settings> settings = security::load_client_settings(world.env, path);
   if (!settings) return fail(settings.error());
-  const Result<std::string> identity = convert_keystore(*settings);
-  if (!identity) return fail(identity.error());
   const auto credentials = security::ClientCredentials::create(
       world.crypto, *settings, settings->values.at("sasl.mechanism"), client::access_token);
   if (!credentials) return fail(credentials.error().at(path));
@@ -60,7 +48,9 @@ Result<nlohmann::json> describe_credentials(const std::string& path) {
   if (!uses_tls(settings->protocol)) return described;
   const Result<env::TlsOptions> tls = security::tls_options_of(*settings, false);
   if (!tls) return fail(tls.error());
-  const Result<std::string> authorities = to_pem(tls->trusted, std::nullopt);
+  const Result<std::string> identity = to_pem(tls->keys);
+  if (!identity) return fail(identity.error());
+  const Result<std::string> authorities = to_pem(tls->trusted);
   if (!authorities) return fail(authorities.error());
   described.update({{"identity", *identity}, {"authorities", *authorities}, {"verify_host", tls->verify_host}});
   return described;

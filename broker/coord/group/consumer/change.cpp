@@ -91,7 +91,8 @@ bool ConsumerChange::update(const std::string& member_id, const ConsumerMember& 
   const ConsumerMember before = known != nullptr ? *known : ConsumerMember{};
   const std::string& assignor = group_->assignor(config_.assignors);
   put(member_id, member);
-  const bool resubscribed = before.topics != member.topics || before.pattern != member.pattern;
+  const bool resubscribed =
+      before.topics != member.topics || before.pattern != member.pattern || before.denied != member.denied;
   if (resubscribed || assignor != group_->assignor(config_.assignors)) new_epoch_due_ = true;
   return resubscribed;
 }

@@ -89,6 +89,7 @@ struct ConsumerMember {
   std::int32_t rebalance_timeout_ms = -1;
   std::optional<std::string> assignor;
   std::optional<ClassicMetadata> classic;
+  std::vector<Uuid> denied;  // the topics that match the pattern, but that the member may not read
 
   void subscribe(std::vector<std::string> names);
   bool operator==(const ConsumerMember&) const = default;
@@ -103,6 +104,7 @@ struct ConsumerMember {
     v("rebalance_timeout_ms", rebalance_timeout_ms);
     v("assignor", assignor);
     v.tagged(0, "classic", classic, wire::kAllVersions);
+    v.tagged(10000, "denied", denied, wire::kAllVersions);  // Kafka has no such field
   }
 };
 

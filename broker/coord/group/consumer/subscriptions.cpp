@@ -16,9 +16,19 @@ const std::set<Uuid>& Subscriptions::matching(const std::string& pattern, const 
 
 std::set<Uuid> Subscriptions::of(const ConsumerMember& member, const Catalog& catalog) {
   std::set<Uuid> topics = matching(member.pattern.value_or(""), catalog);
+  for (const Uuid& id : member.denied) topics.erase(id);
   for (const std::string& name : member.topics) {
     if (const auto topic = catalog.topic(name)) topics.insert(topic->id);
   }
+  return topics;
+}
+
+std::vector<Uuid> Subscriptions::denied(const ConsumerMember& member, const Catalog& catalog,
+                                        const std::function<bool(const std::string&)>& may_read) {
+  std::vector<Uuid> topics;
+  if (!may_read) return topics;
+  for (const Uuid& id : matching(member.pattern.value_or(""), catalog))
+    if (const auto topic = catalog.topic(id); topic && !may_read(topic->name)) topics.push_back(id);
   return topics;
 }
 

@@ -16,6 +16,9 @@ namespace ordeal::coord::group {
 class Subscriptions {
  public:
   std::set<Uuid> of(const ConsumerMember& member, const Catalog& catalog);
+  // Returns the value of ConsumerMember::denied.
+  std::vector<Uuid> denied(const ConsumerMember& member, const Catalog& catalog,
+                           const std::function<bool(const std::string&)>& may_read);
   // Returns the topics of all members, and evicts patterns that no member uses.
   TopicSizes of(const ConsumerGroup& group, const Catalog& catalog);
 
