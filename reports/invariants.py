@@ -97,6 +97,7 @@ TITLES = {
     "RaftVote": "a Raft node votes once per term, for a log that is up to date, and leads only with a majority",
     "FollowerProgress": "a fetch and its response count only in the current epoch, and only where the logs match",
     "CommitWaitsForIsr": "the high watermark waits for every replica that the controller may have in the ISR",
+    "ReplicaTables": "every replica of a compacted partition has the same value for each key",
     "DerivedState": "a replica's leader epochs, producers and aborted transactions agree with its batches",
     "ClassicRebalance": "a classic group rebalances when it must, and gives all members one generation and their assignments",
     "Membership": "a member stays in its group, with a rising epoch, until it leaves or its session expires",

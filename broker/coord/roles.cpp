@@ -193,6 +193,8 @@ env::Task<> Runtime::Impl::load(Impl* self, HostPtr host) {
       const Error unread{Errc::corrupt, "read: " + std::string(wire::error_name(chunk.error()))};
       co_return self->damaged(host, unread);
     }
+    if (const auto now = self->log.copy_ends(host->at); now && now->purges.overtook(total.next, ready->purges))
+      co_return self->drop_and_load_again(host);
     const Result<Replayed> part = replay_batches(*shard, chunk->view, total.next);
     if (!part) co_return self->damaged(host, part.error());
     total.records += part->records;

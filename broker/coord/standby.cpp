@@ -21,9 +21,9 @@ void Standbys::follow(const Uuid& topic_id, std::int32_t partitions) {
   partitions_ = partitions;
 }
 
-bool Standbys::fits(const TopicPartition& at, const View::Position& position) const {
+bool Standbys::fits(const TopicPartition& at, const View::Position& position, const replica::Purges& purges) const {
   const auto ends = log_.copy_ends(at);
-  if (!ends || position.next > ends->end) return false;
+  if (!ends || position.next > ends->end || ends->purges.overtook(position.next, purges)) return false;
   return position.next <= ends->start || log_.copy_epoch_of(at, position.next - 1) == position.epoch;
 }
 
@@ -36,22 +36,23 @@ env::Task<std::optional<Standbys::Ready>> Standbys::take(PartitionId partition) 
   const CopyPtr copy = std::move(found->second);
   copies_.erase(found);
   if (copy->damaged) co_return std::nullopt;
-  if (!fits({options_.topic, partition}, copy->at)) {
+  if (!fits({options_.topic, partition}, copy->at, copy->purges)) {
     ORDEAL_MARK("coord.standby_does_not_fit");
     co_return std::nullopt;
   }
-  co_return Ready{std::move(copy->shard), copy->at.next, copy->view, "standby"};
+  co_return Ready{std::move(copy->shard), copy->at.next, copy->view, "standby", copy->purges};
 }
 
 env::Task<Standbys::Ready> Standbys::make(PartitionId partition) {
   const TopicPartition at{options_.topic, partition};
   Ready made{options_.make_shard(partition), 0, view_.claim(topic_id_, partition)};
+  if (const auto ends = log_.copy_ends(at)) made.purges = ends->purges;
   if (!view_.kept()) co_return made;
   std::optional<View::Position> position;
   if (!env::buggify(env_, "coord.ignore_view")) position = co_await view_.load(&made.view, made.shard.get());
   const auto ends = log_.copy_ends(at);
   // Where the log begins there is nothing to compare with, and little to replay.
-  if (position && ends && position->next > ends->start && fits(at, *position)) {
+  if (position && ends && position->next > ends->start && fits(at, *position, {})) {
     ORDEAL_MARK("coord.made_from_view");
     made.next = position->next;
     made.source = "view";
@@ -97,7 +98,7 @@ env::Task<Standbys::CopyPtr> Standbys::copy_of(PartitionId partition) {
   }
   if (log_.leading(at)) co_return nullptr;  // about to be taken, or the leader's own shard is there
   if (const auto found = copies_.find(partition); found != copies_.end()) {
-    if (fits(at, found->second->at)) co_return found->second;
+    if (fits(at, found->second->at, found->second->purges)) co_return found->second;
     ORDEAL_MARK("coord.standby_cut");
     copies_.erase(found);
   }
@@ -110,6 +111,7 @@ env::Task<Standbys::CopyPtr> Standbys::copy_of(PartitionId partition) {
   auto copy = std::make_shared<Copy>();
   copy->shard = std::move(made.shard);
   copy->view = made.view;
+  copy->purges = made.purges;
   copy->at.next = std::max(made.next, ends->start);
   copy->at.epoch = log_.copy_epoch_of(at, copy->at.next - 1);
   copies_[partition] = copy;

@@ -28,6 +28,7 @@ class Standbys {
     Offset next = 0;  // the log is to be replayed from here on
     View::Claim view;
     std::string_view source = "log";  // what the shard was made from: or "view", "standby"
+    replica::Purges purges = {};      // of the log when the replay began
   };
 
   Standbys(env::Env& env, replica::LocalLog& log, View& view, const Runtime::Options& options);
@@ -47,10 +48,11 @@ class Standbys {
     std::unique_ptr<Shard> shard;
     View::Position at;
     View::Claim view;
+    replica::Purges purges;
     bool damaged = false;  // the leader will say so
   };
   using CopyPtr = std::shared_ptr<Copy>;
-  bool fits(const TopicPartition& at, const View::Position& position) const;
+  bool fits(const TopicPartition& at, const View::Position& position, const replica::Purges& purges) const;
   // What there is to go on with; null: this partition is not to be followed now.
   env::Task<CopyPtr> copy_of(PartitionId partition);
   // One step; true: there is more to be replayed at once.

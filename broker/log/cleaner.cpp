@@ -145,21 +145,24 @@ bool CleanTicket::is_last_of_producer(const wire::BatchView& batch) const {
   return batch.is_control() && batch.producer_epoch() == found->second.epoch;
 }
 
-bool CleanTicket::retained(const wire::Record& record, const wire::BatchView& batch) const {
+bool CleanTicket::retained(const wire::Record& record, bool expired) {
   if (!record.key) return false;  // from before the topic was compacted
   const auto newest = newest_.find(as_text(*record.key));
   if (newest != newest_.end() && record.offset < newest->second) return false;
-  return record.value || !batch.has_delete_horizon() || now_ < batch.base_timestamp();
+  if (record.value || !expired) return true;
+  purged_end_ = record.offset + 1;
+  return false;
 }
 
 Status CleanTicket::clean_batch(const wire::BatchView& batch, bool last_of_group, TxnFilter& filter, Segment& into,
                                 bool& changed) {
   const bool discardable = filter.discardable(batch);
   const bool control = batch.is_control();
-  const bool over = batch.has_delete_horizon() && batch.base_timestamp() <= now_;
+  const bool over = may_purge_ && batch.has_delete_horizon() && batch.base_timestamp() <= now_;
   // A marker outlives what it ends: without it, that would belong to the producer's next transaction (KAFKA-13727).
   const bool early = control && !discardable && switches_->active(Bug::compact_drop_marker_early);
   const bool drop = early || (discardable && (!control || over || batch.record_count() == 0));
+  if (drop && control && batch.record_count() > 0) purged_end_ = batch.next_offset();
   auto reader = wire::RecordReader::open(batch);
   if (!reader) return fail(reader.error());
   std::vector<wire::Record> kept;
@@ -169,7 +172,7 @@ Status CleanTicket::clean_batch(const wire::BatchView& batch, bool last_of_group
     const auto more = reader->next(record);
     if (!more) return fail(more.error());
     if (!*more) break;
-    if (!control && !retained(record, batch)) continue;
+    if (!control && !retained(record, over)) continue;
     tombstones = tombstones || (!control && !record.value);
     kept.push_back(record);
   }

@@ -10,7 +10,8 @@
 //   - Offsets stay. The last batch of a group of segments stays too, empty if need be: its successor ends where they
 //   did.
 //   - The last batch of each known producer stays, empty if need be: its sequence and epoch are needed (B7).
-//   - Tombstones and markers go only delete.retention.ms after a pass first met them as such.
+//   - Tombstones and markers go only delete.retention.ms after a pass first met them as such. Their removal is a
+//     purge: a reader that has the records before one can no longer continue (replica/purges.h).
 #pragma once
 
 #include <atomic>
@@ -38,6 +39,9 @@ class CleanTicket {
   Status run();
   void stop() { *stopped_ = true; }  // from anywhere: run() ends soon, and the pass is void
   bool empty() const { return sources_.empty(); }
+  // Before run(): nothing is purged if a reader at this offset has not passed all that the pass covers.
+  void spare_reader(Offset position) { may_purge_ = may_purge_ && position >= end_; }
+  bool has_purged() const { return purged_end_ > 0; }
 
  private:
   friend class PartitionLog;
@@ -67,7 +71,7 @@ class CleanTicket {
   Status clean(Group& group, TxnFilter& filter);
   Status clean_batch(const wire::BatchView& batch, bool last_of_group, TxnFilter& filter, Segment& into, bool& changed);
   bool is_last_of_producer(const wire::BatchView& batch) const;
-  bool retained(const wire::Record& record, const wire::BatchView& batch) const;
+  bool retained(const wire::Record& record, bool expired);
   Status write(ByteView batch, Segment& into);
 
   env::Disk* disk_ = nullptr;
@@ -85,6 +89,8 @@ class CleanTicket {
 
   std::map<std::string, Offset, std::less<>> newest_;  // of the keys in [dirty_from, end)
   std::vector<Group> groups_;
+  bool may_purge_ = true;
+  Offset purged_end_ = 0;
   bool done_ = false;
   std::optional<Error> failure_;
 };

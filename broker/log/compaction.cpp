@@ -109,6 +109,7 @@ Result<bool> PartitionLog::complete_cleaning(CleanTicket& ticket) {
                                     {"error", std::string_view(ticket.failure_->text)}});
   }
   const bool valid = ticket.done_ && ticket.generation_ == generation_;
+  if (valid) ORDEAL_TRY(note_purge(ticket.purged_end_));
   bool all = valid;
   bool swapped = false;
   for (CleanTicket::Group& group : ticket.groups_) {
@@ -131,6 +132,22 @@ Result<bool> PartitionLog::complete_cleaning(CleanTicket& ticket) {
                                {"from", ticket.dirty_from_},
                                {"to", ticket.end_}});
   return swapped;
+}
+
+Status PartitionLog::note_purge(Offset end) {
+  if (end <= purged_end_) return {};
+  const Status noted = change_files([disk = &disk_, dir = dir_, path = path_of(end, kPurgedSuffix),
+                                     previous = path_of(std::exchange(purged_end_, end), kPurgedSuffix)]() -> Status {
+    ORDEAL_TRY(place_file(*disk, path, {}, true));
+    ORDEAL_TRY(disk->sync_directory(dir));
+    return remove_if_there(*disk, previous);
+  });
+  return noted ? Status{} : fail_log(noted.error());
+}
+
+Status PartitionLog::raise_purged_end(Offset end) {
+  ORDEAL_TRY(note_purge(end));
+  return settle_files();
 }
 
 Status PartitionLog::drop_cleaned(Offset base) {

@@ -417,6 +417,13 @@ LogDirectory::Job LogDirectory::prepare_log_starts() {
   return offsets_job(disk_, path_ + "/" + kLogStarts, log_starts_);
 }
 
+LogDirectory::Job LogDirectory::prepare_changed_log_starts(const std::map<TopicPartition, Offset>& starts) {
+  bool changed = false;
+  for (const auto& [partition, offset] : starts)
+    if (ids_.contains(partition) && std::exchange(log_starts_[partition], offset) != offset) changed = true;
+  return changed ? offsets_job(disk_, path_ + "/" + kLogStarts, log_starts_) : Job{};
+}
+
 LogDirectory::Job LogDirectory::prepare_cleaned_ends() {
   for (const auto& [partition, log] : logs_) {
     if (log->cleaned_end() > 0) cleaned_ends_[partition] = log->cleaned_end();

@@ -115,6 +115,7 @@ class LogDirectory {
   // Checkpoints: content is captured now, the job writes and syncs it.
   Job prepare_recovery_points();  // every open log's flushed_end, and what is known of the others
   Job prepare_log_starts();
+  Job prepare_changed_log_starts(const std::map<TopicPartition, Offset>& starts);  // empty if none has changed
   Job prepare_cleaned_ends();
   Job prepare_high_watermarks(const std::map<TopicPartition, Offset>& high_watermarks);
   // Must run before a log is truncated to `end`. Recovery would otherwise expect records that are gone, or take those

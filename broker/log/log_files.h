@@ -18,6 +18,8 @@ inline constexpr const char* kEpochFile = "leader-epoch-checkpoint";
 inline constexpr const char* kMetadataFile = "partition.metadata";
 // An empty file. It records that the log's last batch may follow a gap, which recovery otherwise takes for corruption.
 inline constexpr const char* kGapsFile = "offset-gaps";
+// The suffix of an empty file whose name is PartitionLog::purged_end().
+inline constexpr const char* kPurgedSuffix = ".purged";
 // Compaction: a successor that is being written; one that is whole and takes the place of its segments.
 inline constexpr const char* kCleanedLog = ".log.cleaned";
 inline constexpr const char* kSwapLog = ".log.swap";

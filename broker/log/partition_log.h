@@ -174,6 +174,9 @@ class PartitionLog {
   // the log changed, changes nothing. Bytes that make no sense end compaction of this log, not the log.
   Result<bool> complete_cleaning(CleanTicket& ticket);
   Offset cleaned_end() const { return cleaned_end_; }  // exclusive: what the last whole pass covered
+  // Tombstones and markers may be missing below this offset, because this log or the one that it copied purged them.
+  Offset purged_end() const { return purged_end_; }
+  Status raise_purged_end(Offset end);  // [slow]
 
   // --- Leader epochs (KIP-101, KIP-279) -----------------------------------------------------------------------------
   // On becoming leader, at once: (epoch, log_end) enters the history even if nothing is ever written in it. It reaches
@@ -274,6 +277,7 @@ class PartitionLog {
   // compaction.cpp
   Offset cleanable_end(WallMs now, Offset high_watermark) const;
   bool still_there(const CleanTicket& ticket, const CleanTicket::Group& group) const;
+  Status note_purge(Offset end);
   Status drop_cleaned(Offset base);
   Status swap_in(const CleanTicket& ticket, CleanTicket::Group& group);
 
@@ -318,6 +322,7 @@ class PartitionLog {
   Offset written_end_ = 0;  // good only if late_
   Offset flushed_end_ = 0;
   Offset cleaned_end_ = 0;
+  Offset purged_end_ = 0;
   bool uncleanable_ = false;       // a pass met damage
   Offset recovery_point_max_ = 0;  // the highest flushed_end a checkpoint on disk may name: see roll()
   bool gaps_permitted_ = false;

@@ -19,6 +19,7 @@ Status PartitionLog::Recovery::sort_out(const env::DirectoryEntry& entry) {
   const std::string& name = entry.name;
   if (entry.is_directory) return {};
   if (name == kGapsFile) log_.gaps_permitted_ = true;
+  log_.purged_end_ = std::max(log_.purged_end_, parse_segment_name(name, kPurgedSuffix).value_or(0));
   if (const auto base = parse_segment_name(name, kSwapLog)) {
     swaps_.insert(*base);
     return {};

@@ -208,6 +208,8 @@ constexpr std::array kBugs{
             "truncation leaves index entries beyond the new log end", "IndexWithinTarget"},
     BugInfo{Bug::disk_skip_crc, "E11", "disk.skip_crc", "KAFKA-4384, KAFKA-14104",
             "batch checksums are not verified during append, replication and recovery", "corrupt-value"},
+    BugInfo{Bug::compact_follower_misses_purge, "E13", "compact.follower_misses_purge", "Ordeal 0.2.0",
+            "a follower continues after tombstones or markers that it never copied were compacted away", "ReplicaTables"},
     // ---- F: metadata, Raft, controller
     BugInfo{Bug::raft_no_fsync, "F1", "raft.no_fsync", "KAFKA-10533",
             "voters acknowledge entries, and the leader counts its own, before they are synced", "MetadataDurable"},

@@ -109,6 +109,7 @@ enum class Bug : std::uint8_t {
   disk_stale_index_after_truncate,
   disk_skip_crc,
   compact_above_hw,
+  compact_follower_misses_purge,
   // F: metadata, Raft, controller
   raft_no_fsync,
   raft_relead_same_epoch,

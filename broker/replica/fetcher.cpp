@@ -282,6 +282,14 @@ bool ReplicaFetcher::take(const Asked& asked, const wire::FetchResponse::Partiti
   }
   const auto entry = followed_.find(key_of(replica));
   if (entry != followed_.end()) entry->second.common_epoch = kNoEpoch;
+  if (const Purges purges{data.snapshot_id.end_offset, data.snapshot_id.epoch};
+      entry != followed_.end() && purges.overtook(asked.offset, entry->second.purges) &&
+      !context_.switches.active(mutation::Bug::compact_follower_misses_purge)) {
+    ORDEAL_MARK("fetcher.overtaken_by_purge");
+    entry->second.purges = purges;
+    repair(repairs, asked.replica, replica.start_over_at(data.log_start_offset, asked.epoch, asked.offset, purges.end));
+    return false;
+  }
   Status appended;
   bool grown = false;
   if (data.records && !data.records->empty()) {

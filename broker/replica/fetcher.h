@@ -50,6 +50,7 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
     Instant not_before{};
     Duration pause{};  // grows while the partition keeps failing
     LeaderEpoch common_epoch = kNoEpoch;  // if set, fetches report it instead of the last record's epoch
+    Purges purges = {};                   // the leader's, when this log last started over because of them
   };
   // What a request said about one partition: the answer is judged by it.
   struct Asked {

@@ -17,6 +17,7 @@
 #include "broker/env/sync.h"
 #include "broker/env/task.h"
 #include "broker/log/verification.h"
+#include "broker/replica/purges.h"
 #include "broker/wire/error_codes.h"
 
 namespace ordeal::replica {
@@ -27,6 +28,7 @@ class LocalLog {
     Offset start = 0;
     Offset high_watermark = 0;
     Offset end = 0;
+    Purges purges = {};
   };
   struct Appended {
     Offset base = kNoOffset;

@@ -18,6 +18,9 @@ env::Task<bool> Replica::clean() {
   const WallMs now = context_.env.scheduler.wall_ms();
   cleaning_ = std::make_shared<log::CleanTicket>(log_->prepare_cleaning(now, partition_.high_watermark()));
   const std::shared_ptr<log::CleanTicket> ticket = cleaning_;
+  const Instant recently = context_.env.scheduler.now() - context_.options.replica_lag_time_max;
+  for (const auto& [id, follower] : partition_.progress())
+    if (follower.may_join && follower.last_fetch >= recently) ticket->spare_reader(follower.position);
   bool progress = false;
   if (!ticket->empty()) {
     std::function<Status()> work = [ticket] { return ticket->run(); };
@@ -28,6 +31,7 @@ env::Task<bool> Replica::clean() {
       const Offset before = log_->cleaned_end();
       const Result<bool> swapped = log_->complete_cleaning(*ticket);
       if (!swapped) fail(swapped.error());
+      if (ticket->has_purged()) purges_ = {log_->purged_end(), purges_.count + 1};
       progress = swapped && (*swapped || log_->cleaned_end() > before);
       // How far it came is written down afterwards: the new files have to be there by then.
       kick_files();

@@ -85,6 +85,10 @@ void admit_follower(Slot& slot, const FetchPartition& asked, const FetchParams& 
   fetch.log_start = asked.log_start_offset;
   fetch.in_session = params.in_session;
   fetch.may_join = may_join && slot.replica->may_propose_now();
+  if (slot.replica->partition().provisional()) {
+    for (const NodeId id : slot.replica->partition().replicas())
+      if (const meta::BrokerImage* broker = image.broker(id); broker && broker->active()) fetch.active_replicas.push_back(id);
+  }
   fetch.elr_active = slot.replica->partition().provisional() && has_active_elr_member(image, *slot.replica);
   const FetchVerdict verdict = slot.replica->on_follower_fetch(fetch);
   if (verdict.error == ErrorCode::offset_out_of_range) return out_of_range(slot);
@@ -392,6 +396,9 @@ env::Task<std::vector<FetchResult>> ReplicaManager::fetch(FetchParams params) {
   results.reserve(slots.size());
   for (std::size_t i = 0; i < slots.size(); ++i) {
     Slot& slot = slots[i];
+    if (const Offset from = params.partitions[i].fetch_offset; is_follower(params) && !slot.settled &&
+        from < slot.replica->purges().end && slot.replica->partition().is_dispensable(params.replica_id, from))
+      slot.result.purges = slot.replica->purges();
     if (watch && !slot.settled && !reads_nearby)
       slot.result.idle = slot.replica->watch_if_idle(watch, params.partitions[i].fetch_offset);
     if (slot.throttled) throttle.spend(static_cast<std::int64_t>(slot.result.records.size()), impl.env.scheduler.now());

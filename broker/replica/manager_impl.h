@@ -132,6 +132,8 @@ struct ReplicaManager::Impl {
   env::Task<> delete_removed_logs(Duration delay);
   env::Task<bool> lock_directory_at_rest();  // false: the node is stopping
   env::Task<Status> run_job(log::LogDirectory::Job job);
+  env::Task<Status> persist_log_starts();
+  std::uint64_t log_start_rounds = 0;
   env::Task<Status> lower_checkpoints(TopicPartition at, Offset end);
   std::map<TopicPartition, Offset> high_watermarks() const;
   void fatal(const Error& error);

@@ -69,7 +69,7 @@ class ReplicaManager::Local final : public LocalLog {
   std::optional<Ends> ends(const TopicPartition& at, LeaderEpoch epoch) const override {
     const ReplicaPtr replica = led(at, epoch);
     if (!replica) return std::nullopt;
-    return Ends{replica->ends().start, replica->partition().high_watermark(), replica->ends().end};
+    return Ends{replica->ends().start, replica->partition().high_watermark(), replica->ends().end, replica->purges()};
   }
 
   env::Task<std::expected<Slice, ErrorCode>> read(TopicPartition at, LeaderEpoch epoch, Offset from,
@@ -100,7 +100,7 @@ class ReplicaManager::Local final : public LocalLog {
   std::optional<Ends> copy_ends(const TopicPartition& at) const override {
     const ReplicaPtr replica = find(at);
     if (!replica) return std::nullopt;
-    return Ends{replica->ends().start, replica->partition().high_watermark(), replica->ends().end};
+    return Ends{replica->ends().start, replica->partition().high_watermark(), replica->ends().end, replica->purges()};
   }
 
   LeaderEpoch copy_epoch_of(const TopicPartition& at, Offset offset) const override {

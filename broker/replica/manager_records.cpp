@@ -1,5 +1,5 @@
 // DeleteRecords: the leader moves its log start at once, its followers when they hear of it, and whoever asked is
-// answered when the last live replica has (Kafka's low watermark).
+// answered when every live or eligible replica has persisted it (Kafka's low watermark).
 #include <algorithm>
 #include <utility>
 
@@ -20,6 +20,22 @@ Offset ReplicaManager::Impl::low_watermark(const Replica& replica) const {
     if (!broker.fenced) alive.push_back(id);
   }
   return replica.partition().low_watermark(replica.ends().start, alive);
+}
+
+// Callers that wait for the lock together share one write.
+env::Task<Status> ReplicaManager::Impl::persist_log_starts() {
+  const std::uint64_t round = log_start_rounds;
+  co_await directory_lock.lock();
+  Status done;
+  if (round == log_start_rounds) {
+    ++log_start_rounds;
+    std::map<TopicPartition, Offset> starts;
+    for (const auto& [at, replica] : replicas)
+      if (!replica->retired()) starts[at] = replica->ends().start;
+    if (log::LogDirectory::Job job = directory->prepare_changed_log_starts(starts)) done = co_await run_job(std::move(job));
+  }
+  directory_lock.unlock();
+  co_return done;
 }
 
 env::Task<DeleteRecordsResult> ReplicaManager::Impl::delete_here(Resolved found, Offset offset) {
@@ -73,8 +89,10 @@ env::Task<std::vector<DeleteRecordsResult>> ReplicaManager::delete_records(std::
     waited.emplace_back(result.error == ErrorCode::none ? replica : nullptr, target);
     results.push_back(result);
   }
+  const Status persisted = co_await impl.persist_log_starts();
   for (std::size_t i = 0; i < results.size(); ++i) {
-    if (waited[i].first == nullptr) continue;
+    if (!persisted) results[i].error = ErrorCode::kafka_storage_error;
+    if (waited[i].first == nullptr || !persisted) continue;
     DeleteRecordsResult result = co_await impl.await_deletion(waited[i].first, waited[i].second, deadline);
     results[i] = result;
   }

@@ -178,7 +178,8 @@ FetchVerdict Partition::on_follower_fetch(const FollowerFetch& fetch, const Epoc
   }
   count(fetch, asked, ends, now);
   verdict.hw_advanced = advance_high_watermark();
-  verdict.isr_proposed = maybe_expand(fetch);
+  // As a leader, a replica with an older log start would serve deleted records.
+  verdict.isr_proposed = (fetch.log_start == kNoOffset || fetch.log_start >= ends.start) && maybe_expand(fetch);
   return verdict;
 }
 
@@ -228,10 +229,14 @@ bool Partition::on_time(Instant now, const std::vector<NodeId>& active) {
   return advance_high_watermark();
 }
 
+bool Partition::is_dispensable(NodeId follower, Offset position) const {
+  return position < std::max(high_watermark_, epoch_start_) && !in_maximal_isr(follower) && !contains(elr_, follower);
+}
+
 Offset Partition::low_watermark(Offset own_start, const std::vector<NodeId>& alive) const {
   Offset least = own_start;
-  for (const NodeId member : alive) {
-    if (!assigned(member)) continue;
+  for (const NodeId member : replicas_) {
+    if (member == self_ || !(contains(alive, member) || contains(elr_, member) || in_maximal_isr(member))) continue;
     const auto found = progress_.find(member);
     least = std::min(least, found == progress_.end() ? kNoOffset : found->second.log_start);
   }

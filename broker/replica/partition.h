@@ -87,6 +87,7 @@ struct FollowerFetch {
   bool in_session = false;  // an incremental fetch: what the session holds was true at least once
   bool may_join = true;     // the image has it unfenced, not shutting down, and in this incarnation (F11, A14)
   bool elr_active = false;  // the image has an active broker in the partition's ELR
+  std::vector<NodeId> active_replicas = {};  // only for a provisional leader
 };
 
 struct FetchVerdict {
@@ -229,7 +230,10 @@ class Partition {
   // The latest offset a consumer may be told; `visible` is what its isolation level would see.
   LatestOffset latest(Offset visible) const;
 
-  // The lowest log start of the leader and of those of `alive` that have the partition; kNoOffset while one of them has
+  // Whether a follower at this position can neither be elected nor join the ISR, so that it may discard its log.
+  bool is_dispensable(NodeId follower, Offset position) const;
+
+  // The lowest log start of the leader, of the ISR and ELR, and of the replicas among `alive`; kNoOffset while one of them has
   // not been heard of in this epoch.
   Offset low_watermark(Offset own_start, const std::vector<NodeId>& alive) const;
 

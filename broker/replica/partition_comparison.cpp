@@ -23,6 +23,7 @@ LogComparison::Action LogComparison::on_fetch(const Follower& follower, Eligible
                                               Instant now) {
   if (!transfer_supported_) return Action::serve;
   const Order order = order_of(follower);
+  if (order == Order::not_ahead) not_ahead_since_.try_emplace(follower.id, now);
   follower_ahead_ = follower_ahead_ || order != Order::not_ahead;
   if (follower.membership != Membership::none) {
     if (order != Order::not_ahead) return Action::transfer;
@@ -39,6 +40,11 @@ LogComparison::Action LogComparison::on_fetch(const Follower& follower, Eligible
   }
   // A later epoch does not suffice outside the ELR: records can be committed in an epoch that appends none.
   return order == Order::extends ? Action::transfer : Action::serve;
+}
+
+bool LogComparison::awaits(NodeId other, NodeId follower, bool is_active, Duration min_wait, Instant now) const {
+  if (!transfer_supported_ || not_ahead_since_.contains(other) || !not_ahead_since_.contains(follower)) return false;
+  return now < elected_at_ + min_wait || (is_active && now < not_ahead_since_.at(follower) + kEligibleTimeout);
 }
 
 }  // namespace ordeal::replica

@@ -38,6 +38,8 @@ class LogComparison {
 
   // Decides a fetch of the current leader epoch. Until `min_wait` after the election, only the ELR is served.
   Action on_fetch(const Follower& follower, EligibleReplicas eligible, Duration min_wait, Instant now);
+  // Whether `follower` must not join the ISR yet, because `other` has not shown its log.
+  [[nodiscard]] bool awaits(NodeId other, NodeId follower, bool is_active, Duration min_wait, Instant now) const;
   // The controller does not support the transfer, so waiting for one would keep the partition unavailable.
   void on_transfer_unsupported() { transfer_supported_ = false; }
 
@@ -57,6 +59,7 @@ class LogComparison {
   Offset high_watermark_;
   Instant elected_at_;
   std::map<std::pair<NodeId, BrokerEpoch>, Instant> delayed_since_;
+  std::map<NodeId, Instant> not_ahead_since_;
   bool follower_ahead_ = false;
   bool confirmed_ = false;  // a member of the ELR is not ahead
   bool transfer_supported_ = true;

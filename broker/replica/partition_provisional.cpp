@@ -19,8 +19,7 @@ void Partition::update_completeness(const Assignment& to) {
 void Partition::update_provisional() {
   if (role_ != Role::leader) return;
   if (!below_min_isr()) known_complete_ = true;
-  // With page-cache durability, the controller does not elect a replica that has crashed.
-  if (known_complete_ || durability_ == Durability::page_cache) {
+  if (known_complete_) {
     comparison_.reset();
   } else if (!comparison_) {
     comparison_.emplace(log_end_, high_watermark_, now_);
@@ -53,7 +52,12 @@ std::optional<FetchVerdict> Partition::compare_logs(const FollowerFetch& fetch, 
   if (fetch.elr_active) eligible = LogComparison::EligibleReplicas::some_active;
 
   const LogComparison::Action action = comparison_->on_fetch(follower, eligible, elr_wait_, now_);
-  if (action == LogComparison::Action::serve) return std::nullopt;
+  // With page-cache durability, the last known leader may have been elected, and no replica is known to be complete.
+  const auto is_awaited = [&](NodeId id) {
+    return id != self_ && comparison_->awaits(id, fetch.replica, contains(fetch.active_replicas, id), elr_wait_, now_);
+  };
+  const bool waits = durability_ == Durability::page_cache && std::ranges::any_of(replicas_, is_awaited);
+  if (action == LogComparison::Action::serve && !waits) return std::nullopt;
   if (action == LogComparison::Action::transfer && !pending_ && fetch.may_join) {
     ORDEAL_CHECK(below_min_isr(), "a leader that can commit must not transfer leadership by comparing logs");
     progress_[fetch.replica].broker_epoch = fetch.broker_epoch;

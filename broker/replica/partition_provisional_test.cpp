@@ -31,7 +31,8 @@ struct RestartedLeader {
                                 .current_leader_epoch = epoch,
                                 .last_fetched_epoch = last_epoch,
                                 .broker_epoch = follower_epoch,
-                                .elr_active = elr_active};
+                                .elr_active = elr_active,
+                                .active_replicas = {1, 2, 3}};
     return partition.on_follower_fetch(request, leader_end, ends, now);
   }
   bool delays(NodeId follower, LeaderEpoch last_epoch, Offset end) {
@@ -186,10 +187,23 @@ TEST_CASE("a leader is provisional only if its log may have lost records unnotic
     (void)leader.assign(1, {1}, {}, true);
     CHECK_FALSE(leader.partition.provisional());
   }
-  SUBCASE("it relies on the page cache") {
-    RestartedLeader cached(Partition::Durability::page_cache);
-    cached.elect();
-    CHECK_FALSE(cached.partition.provisional());
+}
+
+TEST_CASE("with page-cache durability, the last known leader admits no follower before it has seen every active one") {
+  RestartedLeader leader(Partition::Durability::page_cache);
+  (void)leader.assign(1, {1}, {});
+  CHECK(leader.delays(2, 2, 10));
+  SUBCASE("the other one is ahead") {
+    CHECK(leader.fetch(3, 2, 11).transfer_proposed);
+    CHECK(leader.transfers_to(3));
+  }
+  SUBCASE("the other one is not ahead") {
+    CHECK(leader.fetch(3, 2, 4).serve());
+    CHECK(leader.fetch(2, 2, 10).serve());
+  }
+  SUBCASE("the other one does not fetch") {
+    leader.pass(LogComparison::kEligibleTimeout);
+    CHECK(leader.fetch(2, 2, 10).serve());
   }
 }
 

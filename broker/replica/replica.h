@@ -42,6 +42,7 @@ struct ReplicaContext {
   Throttle leader_throttle = {};
   Throttle follower_throttle = {};
   std::function<env::Task<Status>(TopicPartition, Offset)> lower_checkpoints = {};  // before a truncation
+  std::function<env::Task<Status>()> persist_log_starts = {};
 };
 
 // What the image says of a replica beside its role.
@@ -74,6 +75,7 @@ class Replica : public std::enable_shared_from_this<Replica> {
   Partition& partition() { return partition_; }
   const Partition& partition() const { return partition_; }
   const LogEnds& ends() const { return ends_; }  // as of the last change: good even while the log is busy
+  const Purges& purges() const { return purges_; }
   bool busy() const { return busy_; }
   bool retired() const { return retired_; }
   bool failed() const { return !busy_ && !retired_ && log_->failed(); }
@@ -133,7 +135,8 @@ class Replica : public std::enable_shared_from_this<Replica> {
   void on_leader_state(Offset leader_hw);
   // Cuts by the leader's answer if the reply may still be acted on once the log is free (A12).
   env::Task<Status> truncate_diverging(EpochEnd leader, LeaderEpoch epoch, Offset offset);
-  env::Task<Status> start_over_at(Offset log_start, LeaderEpoch epoch, Offset offset);
+  // `purged_end` is that of the leader, if its purges are the reason.
+  env::Task<Status> start_over_at(Offset log_start, LeaderEpoch epoch, Offset offset, Offset purged_end = 0);
   env::Task<Status> raise_log_start(Offset log_start);
 
   // ---- Durability
@@ -187,7 +190,7 @@ class Replica : public std::enable_shared_from_this<Replica> {
   void trace_role();
   void trace_isr();
   void trace_high_watermark(bool force);
-  void trace_truncate(Offset from, Offset to);
+  void trace_truncate(Offset from, Offset to, std::string_view kind = "partition.truncate");
   env::Task<Status> cut(Offset to);
   env::Task<Status> truncate_log(Offset lowest_end, std::function<Status()> work);  // lowers the checkpoints first
   void fail(const Error& error);
@@ -198,6 +201,7 @@ class Replica : public std::enable_shared_from_this<Replica> {
   log::PartitionLog* log_;
   Partition partition_;
   LogEnds ends_;
+  Purges purges_{log_->purged_end()};
   Standing standing_;
   mutable Offset seen_stable_ = 0;
   mutable std::int64_t seen_bytes_ = 0;  // the log's size when it was last looked at: a busy log may not be

@@ -136,6 +136,7 @@ env::Task<Bytes> TestNode::answer(Slice frame) {
     data.log_start_offset = results[i].log_start_offset;
     if (results[i].diverging) data.diverging_epoch = {results[i].diverging->epoch, results[i].diverging->end};
     data.current_leader = {results[i].current_leader.leader, results[i].current_leader.epoch};
+    data.snapshot_id = {results[i].purges.end, results[i].purges.count};
     data.records = results[i].records;
     response.responses.push_back({params.partitions[i].at.topic, params.partitions[i].at.topic_id, {}});
     response.responses.back().partitions.push_back(std::move(data));

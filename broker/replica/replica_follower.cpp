@@ -109,19 +109,22 @@ env::Task<Status> Replica::truncate_diverging(EpochEnd leader, LeaderEpoch epoch
   co_return done;
 }
 
-env::Task<Status> Replica::start_over_at(Offset log_start, LeaderEpoch epoch, Offset offset) {
+env::Task<Status> Replica::start_over_at(Offset log_start, LeaderEpoch epoch, Offset offset, Offset purged_end) {
   co_await acquire();
   Status done;
   if (!retired_ && partition_.accepts_reply(epoch, offset, log_->log_end())) {
     ORDEAL_MARK("replica.started_over");
     const Offset from = ends_.end;
     const WallMs now = context_.env.scheduler.wall_ms();
-    std::function<Status()> work = [log = log_, log_start, now] {
-      return log->truncate_fully_and_start_at(log_start, now);
+    std::function<Status()> work = [log = log_, log_start, now, purged_end]() -> Status {
+      ORDEAL_TRY(log->truncate_fully_and_start_at(log_start, now));
+      return log->raise_purged_end(purged_end);
     };
     done = co_await truncate_log(kWithoutSegments, std::move(work));
-    trace_truncate(from, ends_.end);
+    purges_ = {log_->purged_end(), purges_.count + 1};
+    trace_truncate(from, ends_.end, purged_end > 0 ? "partition.recopy" : "partition.truncate");
     if (!done) fail(done.error());
+    if (done) done = co_await context_.persist_log_starts();
   }
   release();
   co_return done;
@@ -138,6 +141,7 @@ env::Task<Status> Replica::raise_log_start(Offset log_start) {
     if (!done) fail(done.error());
   }
   release();
+  if (done) done = co_await context_.persist_log_starts();  // the next fetch reports it
   co_return done;
 }
 

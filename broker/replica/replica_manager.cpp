@@ -31,6 +31,7 @@ ReplicaManager::Impl::Impl(env::Env& env_in, const mutation::Switches& switches_
       proposals_changed(env.scheduler) {
   ORDEAL_CHECK(options.fatal != nullptr, "a failed disk must be able to end the node");
   context.fatal = [this](const Error& error) { fatal(error); };
+  context.persist_log_starts = [this] { return persist_log_starts(); };
   context.lower_checkpoints = [this](TopicPartition at, Offset end) { return lower_checkpoints(std::move(at), end); };
   context.isr_proposed = [this](const ReplicaPtr& replica) { queue_proposal(replica); };
 }

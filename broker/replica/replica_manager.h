@@ -27,6 +27,7 @@
 #include "broker/mutation/mutation.h"
 #include "broker/replica/idle_watch.h"
 #include "broker/replica/local_log.h"
+#include "broker/replica/purges.h"
 #include "broker/wire/error_codes.h"
 
 namespace ordeal::replica {
@@ -124,6 +125,7 @@ struct FetchResult {
   NodeId preferred_read_replica = kNoNode;                 // then there are no records
   Slice records;                                           // whole batches; the first may begin before fetch_offset
   bool idle = false;                                       // the session may skip it until its watch reports a change
+  Purges purges;                                           // only for a follower that fetches below their end
 };
 
 // ---- ListOffsets, OffsetForLeaderEpoch

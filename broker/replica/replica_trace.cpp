@@ -55,12 +55,12 @@ void Replica::trace_high_watermark(bool force) {
                                            {"end", ends_.end}});
 }
 
-void Replica::trace_truncate(Offset from, Offset to) {
-  context_.env.trace.info("partition.truncate", {{"topic", at_.topic},
-                                                 {"partition", at_.partition},
-                                                 {"leader_epoch", partition_.leader_epoch()},
-                                                 {"from", from},
-                                                 {"to", to}});
+void Replica::trace_truncate(Offset from, Offset to, std::string_view kind) {
+  context_.env.trace.info(kind, {{"topic", at_.topic},
+                                 {"partition", at_.partition},
+                                 {"leader_epoch", partition_.leader_epoch()},
+                                 {"from", from},
+                                 {"to", to}});
 }
 
 }  // namespace ordeal::replica

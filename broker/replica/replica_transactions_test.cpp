@@ -218,3 +218,18 @@ TEST_CASE("a corrupt leader copies its log again although the log start lies ins
   REQUIRE(c.run_until([&] { return c.leader() == 2 && c.isr().size() == 3; }));
   CHECK(c.log_bytes(1) == c.log_bytes(2));
 }
+
+TEST_CASE("an acknowledged DeleteRecords survives a power failure of every replica") {
+  Cluster c({.seed = 58, .flush_checkpoint = 60s});
+  c.start_all();
+  c.create_topic("t", {1, 2, 3});
+  for (const char* value : {"a", "b", "c"}) REQUIRE(c.produce(1, value).error == ErrorCode::none);
+  REQUIRE(delete_records(c, 1, 2).error == ErrorCode::none);
+  for (const NodeId id : {1, 2, 3}) c.power_cut(id);
+  for (const NodeId id : {1, 2, 3}) {  // one at a time, so that none learns it from another
+    c.start(id);
+    REQUIRE(c.run_until([&] { return c.ready(id); }));
+    CHECK(c.status(id).log_start == 2);
+    c.kill(id);
+  }
+}

@@ -144,8 +144,9 @@ wire::FetchResponse FetchSessions::finish(const Plan& plan, std::vector<Partitio
 
 // Remembers what the other side knows once it has this answer; false: it knows all of it.
 bool FetchSessions::note(Entry& entry, const PartitionData& answer) {
-  bool news = has_records(answer) || answer.diverging_epoch.epoch != kNoEpoch || answer.preferred_read_replica != -1;
-  if (answer.error_code != ErrorCode::none) {
+  bool news = has_records(answer) || answer.preferred_read_replica != -1;
+  // A follower that must truncate ignores the offsets in this response, so the next one repeats them.
+  if (answer.error_code != ErrorCode::none || answer.diverging_epoch.epoch != kNoEpoch) {
     entry.told_high_watermark = kNoOffset;
     return true;
   }

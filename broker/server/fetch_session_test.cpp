@@ -93,7 +93,7 @@ TEST_CASE("A session remembers its partitions and answers only what is new") {
   CHECK(named(sessions.finish(plan, answers, kNow, 0)) == Ids{2});
 }
 
-TEST_CASE("Records, errors and divergence are news; after an error the partition is told again") {
+TEST_CASE("Records, errors and divergence are news; after an error or divergence the partition is told again") {
   FetchSessions sessions({});
   const std::int32_t id = open(sessions, {0, 1, 2});
   auto plan = sessions.begin(fetch_request(id, 1, {}), kByName, false, kNow);
@@ -104,7 +104,7 @@ TEST_CASE("Records, errors and divergence are news; after an error the partition
   CHECK(named(sessions.finish(plan, answers, kNow, 0)) == Ids{0, 1, 2});
   plan = sessions.begin(fetch_request(id, 2, {}), kByName, false, kNow);
   CHECK(named(plan) == Ids{1, 2, 0});  // who got records comes last
-  CHECK(named(sessions.finish(plan, answers_to(plan), kNow, 0)) == Ids{1});
+  CHECK(named(sessions.finish(plan, answers_to(plan), kNow, 0)) == Ids{1, 2});
   plan = sessions.begin(fetch_request(id, 3, {}), kByName, false, kNow);
   CHECK(named(sessions.finish(plan, answers_to(plan), kNow, 0)).empty());
 }

@@ -141,13 +141,13 @@ RandomSection Parser::random(const Node& node, const std::string& path) {
   if (const auto value = fields.get("stop")) result.stop = reader_.duration(*value, fields.path("stop"));
   if (const auto value = fields.get("swarm")) result.swarm = reader_.boolean(*value, fields.path("swarm"));
   const auto choose = fields.get("choose");
-  if (choose && choose->IsSequence() && choose->size() > 0 && choose->size() <= 100) {
+  if (choose && choose->IsSequence() && choose->size() > 0 && choose->size() <= 1000) {
     for (std::size_t i = 0; i < choose->size(); ++i) {
       result.choose.push_back(choice((*choose)[i], fmt::format("{}[{}]", fields.path("choose"), i)));
     }
   } else if (fields.ok()) {
     reader_.complain(choose ? *choose : node, fields.path("choose"),
-                     "a list of at most 100 faults to choose from is expected");
+                     "a list of at most 1000 faults to choose from is expected");
   }
   fields.finish();
   if (result.every.low < 1ms) reader_.complain(node, fields.path("every"),

@@ -132,6 +132,10 @@ TEST_CASE("replicas that differ below the high watermark, and a leader that lost
   CHECK(shorter.broken() == "ValidHighWatermark ");
   shorter.lead(2, 5, "2", 10);
   CHECK(shorter.broken() == "ValidHighWatermark LeaderCompleteness ");
+  for (const Offset to : {1, 0}) {  // only the record that is already lost may be truncated
+    shorter.say(1, "partition.truncate", {{"topic", "t"}, {"partition", 0}, {"leader_epoch", 5}, {"from", 2}, {"to", to}});
+    CHECK(shorter.broken().ends_with("CommittedStays ") == (to == 0));
+  }
 }
 
 TEST_CASE("the controller's ISR is compared too, and what is committed must be synced") {

@@ -54,6 +54,10 @@ void PartitionInvariants::observe(const TraceEvent& event) {
     partitions_[at].left_in = std::max(partitions_[at].left_in, epoch);
     nodes_[event.node].own_high_watermark.erase(at);
   }
+  if (event.kind == "partition.recopy") {  // ValidHighWatermark fails if a member of the ISR does this
+    nodes_[event.node].own_high_watermark.erase(at);
+    partitions_[at].producers_from = std::max(partitions_[at].producers_from, event.number("to").value_or(0));
+  }
   if (event.kind == "log.cleaned") partitions_[at].compacted = true;
   if (event.kind == "log.retention") partitions_[at].log_start = std::max(partitions_[at].log_start, event.number("to").value_or(0));
 }

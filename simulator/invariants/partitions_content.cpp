@@ -65,6 +65,8 @@ void PartitionInvariants::restart_truth(PartitionView& view, NodeId node, const 
     view.truth.resize(common);
     for (auto& [id, agrees] : view.agrees) agrees = std::min(agrees, common);
     transactions_.restarted(at, view.truth);
+    for (auto& [id, other] : nodes_)  // a former leader may truncate the lost records much later
+      other.own_high_watermark[at] = std::min(other.own_high_watermark[at], view.truth_end());
   }
   view.high_watermark = std::min(view.high_watermark, model == nullptr ? 0 : model->end());
 }

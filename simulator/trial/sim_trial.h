@@ -128,6 +128,7 @@ class Trial {
   bool any_disk_corrupted() const;
   bool has_had(std::string_view fault) const;
   void compare_derived_state();
+  void compare_tables();
   std::map<std::string, std::int64_t> progress_counts(Duration bound);  // by the description of a stall
   void demand_progress_between_faults(Duration elapsed);
   Status start_probes();

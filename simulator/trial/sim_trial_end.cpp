@@ -266,6 +266,7 @@ TrialResult Trial::finish() {
   if (result_.trouble.empty()) demand_stable_ends();
   if (result_.trouble.empty() && result_.violations.empty()) demand_replicas_current();
   compare_derived_state();
+  if (result_.trouble.empty()) compare_tables();
   cluster_->invariants().check_leaders_complete();
   close_books();
   if (result_.trouble.empty()) judge();

@@ -62,6 +62,7 @@ FetchedPartition to_answer(std::int32_t index, replica::FetchResult result) {
   answer.last_stable_offset = result.last_stable_offset;
   answer.log_start_offset = result.log_start_offset;
   answer.preferred_read_replica = result.preferred_read_replica;
+  if (result.purges.end > 0) answer.snapshot_id = {result.purges.end, result.purges.count};
   if (result.diverging) answer.diverging_epoch = {result.diverging->epoch, result.diverging->end};
   if (result.current_leader.epoch != kNoEpoch) {
     answer.current_leader = {result.current_leader.leader, result.current_leader.epoch};

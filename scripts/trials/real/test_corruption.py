@@ -33,3 +33,10 @@ def test_a_leader_that_waits_for_the_eligible_replica_prevents_that_loss(tmp_pat
     done = ordeal(tmp_path, "run", "--plan", plan, "--set", "ordeal.eligible.replica.wait.ms=60000")
     assert done.returncode == 0, told(done)
     assert any('"partition.behind_follower"' in trace.read_text() for trace in (tmp_path / "latest").glob("nodes/*/trace.jsonl"))
+
+
+@pytest.mark.long
+def test_the_last_known_leader_yields_to_a_follower_with_the_records_that_it_lost(tmp_path):
+    done = ordeal(tmp_path, "run", "--plan", str(ROOT / "docs/examples/last-known-leader.yaml"), "--durability", "page-cache")
+    assert done.returncode == 0 and row(verdict(tmp_path), "lost-write")["status"] == "held", told(done)
+    assert any('"partition.behind_follower"' in trace.read_text() for trace in (tmp_path / "latest").glob("nodes/*/trace.jsonl"))

@@ -10,7 +10,7 @@ namespace ordeal::sim {
 
 inline constexpr auto kProbeKinds =
     std::to_array<std::string_view>({"classic-group", "consumer-group", "share-group", "share-partition", "log",
-                                     "transactions", "admin", "offset-expiry"});
+                                     "transactions", "admin", "offset-expiry", "table"});
 
 // Whether these broker settings allow the loss of acknowledged records, which no model can predict.
 bool may_lose_records(const ConfigMap& settings);

@@ -33,7 +33,7 @@ class LogModel final : public Model {
   }
 
   env::Task<> observe() override {
-    if (client_->locate(log_.at())) start_ = 0;  // a log start offset is checkpointed lazily
+    if (client_->locate(log_.at())) start_ = acknowledged_start_;
     const Offset end = (co_await log_.list_offset(wire::kLatestTimestamp)).offset;
     require(end >= this->end(), kLogReads,
             fmt::format("the log ends at {}, but {} was acknowledged", end, this->end() - 1));
@@ -223,7 +223,8 @@ class LogModel final : public Model {
   env::Task<> delete_records() {
     start_ = client_->one_in(3) ? end() : client_->pick(readable()).offset;
     deleted_ = std::max(deleted_, start_);
-    co_await log_.delete_records(start_);
+    const bool is_acknowledged = co_await log_.delete_records(start_);
+    if (is_acknowledged) acknowledged_start_ = start_;
     if (start_ == 0) co_return;
     const wire::FetchRequest::FetchPartition from{.fetch_offset = start_ - 1};
     const auto response = co_await log_.fetch(from, false, false);
@@ -239,6 +240,7 @@ class LogModel final : public Model {
   std::int64_t values_ = 0;
   Offset start_ = 0;    // of the current leader's log
   Offset deleted_ = 0;  // the highest log start offset that was requested
+  Offset acknowledged_start_ = 0;
 };
 
 }  // namespace

@@ -47,5 +47,6 @@ std::unique_ptr<Model> make_log_model(const ModelOptions& options);
 std::unique_ptr<Model> make_transaction_model(const ModelOptions& options);
 std::unique_ptr<Model> make_admin_model(const ModelOptions& options);
 std::unique_ptr<Model> make_offset_expiry_model(const ModelOptions& options);
+std::unique_ptr<Model> make_table_model(const ModelOptions& options);
 
 }  // namespace ordeal::sim

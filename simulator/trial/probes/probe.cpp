@@ -17,7 +17,8 @@ constexpr Duration kRetryAfter = 150ms;
 
 constexpr std::array kFactories{
     make_classic_group_model, make_consumer_group_model, make_share_group_model, make_share_partition_model,
-    make_log_model,           make_transaction_model,    make_admin_model,       make_offset_expiry_model};
+    make_log_model,           make_transaction_model,    make_admin_model,       make_offset_expiry_model,
+    make_table_model};
 static_assert(kFactories.size() == kProbeKinds.size());
 
 int index_of(std::string_view kind) {

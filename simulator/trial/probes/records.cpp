@@ -95,7 +95,7 @@ env::Task<wire::ListOffsetsResponse::ListOffsetsPartitionResponse> ProbeLog::lis
 }
 
 // The leader has deleted the records even if it does not wait for its followers.
-env::Task<> ProbeLog::delete_records(Offset before) {
+env::Task<bool> ProbeLog::delete_records(Offset before) {
   const bool waits = client_->one_in(2);
   const wire::DeleteRecordsRequest request{{{at_.topic, {{at_.partition, before}}}}, waits ? 3000 : 0};
   const auto response = co_await client_->call(at_, request, 2);
@@ -105,6 +105,7 @@ env::Task<> ProbeLog::delete_records(Offset before) {
   else
     client_->expect(error, {ErrorCode::none, ErrorCode::request_timed_out}, kLogContent,
                     "DeleteRecords without a wait");
+  co_return error == ErrorCode::none;
 }
 
 }  // namespace ordeal::sim

@@ -51,7 +51,7 @@ class ProbeLog {
   env::Task<wire::FetchResponse::PartitionData> end_fetch(ProbeClient::Pending<wire::FetchRequest> pending);
   env::Task<wire::ListOffsetsResponse::ListOffsetsPartitionResponse> list_offset(std::int64_t timestamp,
                                                                                  bool read_committed = false);
-  env::Task<> delete_records(Offset before);
+  env::Task<bool> delete_records(Offset before);  // returns whether it was acknowledged
 
  private:
   ProbeClient* client_;
