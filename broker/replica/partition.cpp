@@ -35,6 +35,8 @@ void Partition::restore(Offset high_watermark, LeaderEpoch log_epoch, const LogE
 
 RoleChange Partition::assign(const Assignment& to, const LogEnds& ends, Instant now) {
   if (to.leader_epoch < leader_epoch_) return {};
+  // A leader may know this partition epoch from an AlterPartition response, which lacks the ELR.
+  if (to.leader_epoch == leader_epoch_ && to.partition_epoch == partition_epoch_) elr_ = to.elr;
   if (to.leader_epoch == leader_epoch_ && to.partition_epoch <= partition_epoch_) return {};
   now_ = now;
   replicas_ = sorted(to.replicas);
@@ -230,7 +232,8 @@ bool Partition::on_time(Instant now, const std::vector<NodeId>& active) {
 }
 
 bool Partition::is_dispensable(NodeId follower, Offset position) const {
-  return position < std::max(high_watermark_, epoch_start_) && !in_maximal_isr(follower) && !contains(elr_, follower);
+  const bool is_eligible = in_maximal_isr(follower) || (below_min_isr() && contains(elr_, follower));
+  return !is_eligible && position < std::max(high_watermark_, epoch_start_);
 }
 
 Offset Partition::low_watermark(Offset own_start, const std::vector<NodeId>& alive) const {

@@ -189,6 +189,18 @@ TEST_CASE("a leader is provisional only if its log may have lost records unnotic
   }
 }
 
+TEST_CASE("a replica may discard its log once it has left the ELR, unless it could join the ISR") {
+  RestartedLeader leader;
+  leader.elect();
+  CHECK_FALSE(leader.partition.is_dispensable(2, 4));
+  REQUIRE(leader.fetch(3, 2, 10).isr_proposed);
+  (void)leader.partition.on_alter_result(leader.proposal(),
+                                         {AlterOutcome::committed, leader.epoch, leader.epoch + 1, {1, 3}});
+  CHECK(leader.partition.is_dispensable(2, 9));
+  CHECK_FALSE(leader.partition.is_dispensable(2, 10));
+  CHECK_FALSE(leader.partition.is_dispensable(3, 4));
+}
+
 TEST_CASE("with page-cache durability, the last known leader admits no follower before it has seen every active one") {
   RestartedLeader leader(Partition::Durability::page_cache);
   (void)leader.assign(1, {1}, {});

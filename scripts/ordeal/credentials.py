@@ -104,7 +104,8 @@ class Credentials:
 
     def restrict(self, listeners: Collection[str], given: Mapping[str, str]) -> dict[str, str]:
         """Returns the settings with which the user's own ones prevail over those of generate(), and adapts the client to them."""
-        client, settings = self.client, {}
+        client = self.client
+        settings: dict[str, str] = {}
         if client.mechanism and given.keys() & {"sasl.jaas.config", "listener.name.client.sasl.jaas.config"}:
             raise usage("--set sasl.jaas.config would have no effect with --user", "set listener.name.client.MECHANISM.sasl.jaas.config")
         for key in given.keys() & {"ssl.client.auth", "sasl.enabled.mechanisms"}:

@@ -64,9 +64,8 @@ class Node:
             "key.password": "another",
         }
         self.export(identity, "broker.p12")
-        self.keytool(
-            "-importkeystore -srckeystore broker.p12 -srcstorepass changeit -srcalias 1 -destkeystore broker.jks -deststoretype JKS -destkeypass another"
-        )
+        source = "-srckeystore broker.p12 -srcstorepass changeit -srcalias 1"
+        self.keytool(f"-importkeystore {source} -destkeystore broker.jks -deststoretype JKS -destkeypass another")
         self.pinned, self.imported = self.ca.issue("/CN=pinned"), Authority(self.home / "imported")
         self.export(self.pinned, "trust.p12")
         self.keytool("-importcert -noprompt -keystore trust.p12 -file imported/ca.pem")
