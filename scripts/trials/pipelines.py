@@ -67,7 +67,7 @@ def a_broken_order_is_named(runs: Path, *words: str) -> None:
 
 def consumer_protocol_holds(runs: Path, *words: str, killed: str = "group_coordinator") -> None:
     plan = runs / "plan.yaml"
-    when = "{event: coord.loaded, delay: 3s}" if killed == "group_coordinator" else "4s"
+    when = "{condition: 'leads(n1, __consumer_offsets/0) or follows(n1, __consumer_offsets/0) > 0', delay: 3s}" if killed == "group_coordinator" else "4s"
     # Members spend most of their time between a poll and its commit. A paused host's members lose their partitions, and then commit.
     plan.write_text("""
 workload: {name: group, session_timeout_ms: 3000, leave_every_s: 20, crash_every_s: 0, slow_every_s: 0.01, slow_s: 0.5, commit_share: 1}

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "broker/server/services.h"
-#include "broker/wire/messages/alter_configs.h"
+#include "broker/wire/messages/configs.h"
 
 namespace ordeal::server {
 

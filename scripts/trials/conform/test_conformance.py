@@ -40,7 +40,7 @@ def test_responses_match_kafkas_except_for_the_known_differences(tmp_path):
 @pytest.mark.alone
 @pytest.mark.long
 def test_a_live_kafka_responds_as_our_broker_does(tmp_path):
-    done = ordeal(tmp_path, "conform", "--fresh", "--json")
+    done = ordeal(tmp_path, "conform", "--fresh", "--json", timeout_s=1700)
     assert not unexpected(json.loads(done.stdout))
     assert done.returncode == 0, done.stderr[-3000:]
 

@@ -199,6 +199,7 @@ def test_tokens_for_an_external_cluster_come_from_its_identity_provider(tmp_path
         "listener.security.protocol.map": "CLIENT:SASL_PLAINTEXT,REPLICATION:PLAINTEXT,CONTROLLER:PLAINTEXT",
         "sasl.enabled.mechanisms": "OAUTHBEARER",
         "sasl.oauthbearer.jwks.endpoint.url": (tmp_path / "keys").as_uri(),
+        "sasl.oauthbearer.expected.audience": "kafka",
     }
     with Broker(settings=settings) as broker:
         target = ("--target", "external", "--bootstrap", broker.bootstrap, "--client-config", str(file), "--plan", "none", "--time", "5s")

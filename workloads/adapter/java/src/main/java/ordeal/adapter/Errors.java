@@ -28,7 +28,11 @@ final class Errors {
      * Names the error of a rejected offset commit. The client has special exceptions without a code for some of them.
      */
     static String commitName(Throwable error) {
-        return error instanceof CommitFailedException ? "_COMMIT_FAILED" : name(error);
+        if (!(error instanceof CommitFailedException)) {
+            return name(error);
+        }
+        // With the consumer protocol, only the message shows that the coordinator has rejected the commit.
+        return text(error).contains("OffsetCommit failed with unknown member ID") ? "UNKNOWN_MEMBER_ID" : "_COMMIT_FAILED";
     }
 
     /** What may follow a failed call of a transactional producer. */
