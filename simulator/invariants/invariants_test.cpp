@@ -138,6 +138,20 @@ TEST_CASE("replicas that differ below the high watermark, and a leader that lost
   }
 }
 
+TEST_CASE("a batch that is written again stays synced, unless it was truncated in between") {
+  for (const bool truncates : {false, true}) {
+    Fixture test;
+    test.append(1, {{0, 4}}, 0, true);
+    const std::string path = "/data/t-0/00000000000000000000.log";
+    const Bytes content = *test.world.disk(1).peek(path);
+    DiskHandle handle(test.world.disk(1));
+    auto file = handle.open(path, env::OpenMode::read_write);
+    if (truncates) REQUIRE((*file)->truncate(0).has_value());
+    REQUIRE((*file)->write_at(0, content).has_value());
+    CHECK(test.invariants.models().find(1, {"t", 0})->synced_end() == (truncates ? 0 : 1));
+  }
+}
+
 TEST_CASE("the controller's ISR is compared too, and what is committed must be synced") {
   Fixture test;
   test.lead(1, 4, "1", 9);

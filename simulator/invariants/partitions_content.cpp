@@ -18,7 +18,9 @@ bool PartitionInvariants::forgiven(const PartitionView& view) const {
 // committed. It must be complete when its ISR reaches the minimum, and at the end of the run.
 bool PartitionInvariants::may_lead_incomplete(const PartitionView& view, NodeId node,
                                               const std::set<NodeId>& isr) const {
-  return promises_.fsync && std::ssize(isr) < view.min_isr && view.behind.contains(node) && models_.rolled_back(node);
+  if (std::ssize(isr) >= view.min_isr) return false;
+  // With page-cache durability, the extent of an allowed loss is also known only after that comparison.
+  return promises_.fsync ? view.behind.contains(node) && models_.rolled_back(node) : !promises_.unclean && forgiven(view);
 }
 
 PartitionInvariants::Agreement PartitionInvariants::compare(PartitionView& view, const TopicPartition& at,

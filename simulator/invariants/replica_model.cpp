@@ -152,6 +152,10 @@ void ReplicaModels::read_on(NodeId node, ReplicaModel& model, const std::string&
   const std::size_t after = keep;  // batches of later segments: only a truncation of an earlier one meets them
   while (keep > 0 && batches[keep - 1].file == path && batches[keep - 1].end_in_file > from) --keep;
   std::vector<ReplicaModel::Placed> later(batches.begin() + static_cast<std::ptrdiff_t>(after), batches.end());
+  // Recovery writes the same bytes again, which leaves a synced batch durable.
+  const std::vector<ReplicaModel::Placed> overwritten(batches.begin() + static_cast<std::ptrdiff_t>(keep),
+                                                      batches.begin() + static_cast<std::ptrdiff_t>(after));
+  auto same = overwritten.begin();
   if (keep < after) {
     model.cut(keep);
     model.cut_unsynced_ = true;
@@ -161,7 +165,9 @@ void ReplicaModels::read_on(NodeId node, ReplicaModel& model, const std::string&
   std::size_t at = keep > 0 && batches[keep - 1].file == path ? batches[keep - 1].end_in_file : 0;
   BatchId id;
   while (at < content->size() && read_batch(*content, at, id)) {
-    batches.push_back({id, path, at, false});
+    const bool synced = same != overwritten.end() && same->synced && same->id == id && same->end_in_file == at;
+    same = synced ? std::next(same) : overwritten.end();
+    batches.push_back({id, path, at, synced});
     Offset& highest = model.highest_[id.producer_id];
     highest = std::max(highest, id.last_offset);
   }
