@@ -6,6 +6,7 @@ from types import SimpleNamespace
 import pytest
 
 from ordeal.errors import OrdealError
+from ordeal.injection.project_machines import data_directories
 from ordeal.targets import pod_safety
 from ordeal.testbed.pods import Pod
 
@@ -66,3 +67,10 @@ def test_a_fault_that_may_destroy_data_needs_consent(verb, volumes, directories,
         pod_safety.check_data(spec, pod(volumes=volumes), directories)
     spec.target_options["allow_data_loss"] = True
     assert bool(pod_safety.check_data(spec, pod(volumes=volumes), directories)) == (not directories)
+
+
+def test_a_temporary_volume_inside_a_persistent_data_directory_needs_consent():
+    spec = SimpleNamespace(faults=["pod.delete"], plan_name="p", target_options={})
+    directories = data_directories({"log.dirs": "/data", "metadata.log.dir": "meta"}, "/data")
+    with pytest.raises(OrdealError, match="/data/meta"):
+        pod_safety.check_data(spec, pod(volumes={"/data": "persistentVolumeClaim", "/data/meta": "emptyDir"}), directories)

@@ -24,10 +24,9 @@ LIBRARY = "/ordeal/libordeal-clock.so"
 
 
 def data_directories(settings: dict[str, str], home: str) -> list[str]:
-    """Returns the outermost directories in a broker's settings, as its container sees them from the working directory `home`."""
+    """Returns the directories in a broker's settings, as its container sees them from the working directory `home`."""
     listed = f"{settings.get('log.dirs') or settings.get('log.dir', '')},{settings.get('metadata.log.dir', '')}"
-    found = {Path(os.path.normpath(os.path.join(home, name.strip()))) for name in listed.split(",") if name.strip()}
-    return sorted(str(one) for one in found if not found & set(one.parents))
+    return sorted({os.path.normpath(os.path.join(home, name.strip())) for name in listed.split(",") if name.strip()})
 
 
 def preloaded(container: Container, pids: list[int]) -> str:

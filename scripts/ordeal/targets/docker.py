@@ -313,7 +313,7 @@ class DockerCluster(DisturbedCluster):
             {"log.dirs": given} if given else self.settings_of(member.node, self.brokers[member.node]) if self.survey.defaults else {}
         )
         if directories := project_machines.data_directories(settings, str(Path(f"/proc/{member.pid}/cwd").readlink())):
-            return directories
+            return [one for one in directories if not any(str(parent) in directories for parent in Path(one).parents)]
         volumes = [mount["Destination"] for mount in self._containers[member].fields["Mounts"] if mount["RW"]]
         opened = [Path(os.path.realpath(link)) for pid in member.agent.call("server_pids") for link in Path(f"/proc/{pid}/fd").iterdir()]
         if len(volumes) != 1 or not any(file.is_relative_to(volumes[0]) for file in opened):
