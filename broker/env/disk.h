@@ -10,6 +10,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -37,8 +38,11 @@ class File {
   // The same from the run queue: nullopt if a disk would have to be waited for. What the buffer has then is not told.
   virtual Result<std::optional<std::size_t>> read_cached(std::uint64_t offset, MutableByteView buffer);
   // The same for bytes that are only sent on, all of them in the file: not copied where they can be lent as they lie in
-  // memory. Nobody but the kernel may look at them, for if the file is cut meanwhile they are gone.
+  // memory. Only the kernel and verify_lent() may read them, because they vanish if the file is truncated.
   virtual Result<std::optional<Slice>> lend_cached(std::uint64_t offset, std::size_t size);
+  // Returns the result of `check`, which may read the bytes that were lent from `offset`. Bytes that have just passed
+  // are not checked again.
+  virtual bool verify_lent(std::uint64_t offset, ByteView lent, const std::function<bool()>& check);
   virtual Status write_at(std::uint64_t offset, std::span<const ByteView> parts) = 0;     // extends as needed
   virtual Status sync() = 0;
   virtual Status truncate(std::uint64_t size) = 0;     // shorter or longer (zeros)

@@ -36,6 +36,8 @@ Result<std::optional<Slice>> File::lend_cached(std::uint64_t offset, std::size_t
   return Slice::own(std::move(copy));
 }
 
+bool File::verify_lent(std::uint64_t, ByteView, const std::function<bool()>& check) { return check(); }
+
 Result<Bytes> Disk::read_file(const std::string& path, std::uint64_t size_max) {
   auto file = open(path, OpenMode::read);
   if (!file) return fail(file.error());

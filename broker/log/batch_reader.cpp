@@ -33,7 +33,7 @@ Result<ByteView> BatchReader::load(std::uint64_t position, std::size_t size) {
     wanted = std::min(std::max(size, allowed), remaining) + plan_.slack_ + wire::kBatchHeaderSize;
   }
   Buffer buffer(retained.size() + std::min(wanted, remaining));
-  std::ranges::copy(retained.view, buffer.begin());
+  std::copy_n(retained.view.data(), retained.size(), buffer.data());
   const MutableByteView target = MutableByteView(buffer).subspan(retained.size());
   using Read = Result<std::optional<std::size_t>>;
   const Read read = mode_ == Mode::blocking ? Read(plan_.file_->read_at(position, target))
@@ -80,16 +80,36 @@ Result<BatchReader::Header> BatchReader::next_header(std::uint64_t position) {
   return header;
 }
 
+// The header is compared because `bytes` may come from a second read.
+bool BatchReader::is_intact(const Header& header, ByteView bytes) const {
+  const auto batch = wire::BatchView::parse(bytes);
+  return batch && batch->base_offset() == header.base && batch->partition_leader_epoch() == header.epoch &&
+         checksum_good(*batch, *plan_.switches_);
+}
+
+bool BatchReader::verify_lent(ByteView lent) const {
+  const std::uint64_t begin = selected_.begin.value_or(0);
+  // The selection may depend on batches outside it, such as empty ones that it omits.
+  if (unverified_.empty() || unverified_.front().position != begin ||
+      unverified_.back().position + unverified_.back().size != begin + lent.size())
+    return false;
+  return plan_.file_->verify_lent(begin, lent, [&] {
+    return std::ranges::all_of(unverified_, [&](const Header& header) {
+      return is_intact(header, lent.subspan(header.position - begin, header.size));
+    });
+  });
+}
+
 Status BatchReader::verify_crc(const Header& header) {
-  if (mode_ == Mode::headers_only) return {};
   // This mutation reproduces a bug of Kafka, which relies on recovery and does not verify reads.
   if (plan_.switches_->is_on(mutation::Bug::disk_keep_clean_marker)) return {};
+  if (mode_ == Mode::headers_only) {
+    unverified_.push_back(header);
+    return {};
+  }
   const auto bytes = load(header.position, header.size);
   if (!bytes) return fail(bytes.error());
-  const auto batch = wire::BatchView::parse(*bytes);
-  // load() may have read the header again.
-  if (!batch || batch->base_offset() != header.base || batch->partition_leader_epoch() != header.epoch ||
-      !checksum_good(*batch, *plan_.switches_)) {
+  if (!is_intact(header, *bytes)) {
     return corrupt(header.position, fmt::format("the batch at offset {} fails its checksum", header.base));
   }
   return {};

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <optional>
 #include <string_view>
+#include <vector>
 
 #include "broker/log/log_types.h"
 
@@ -17,7 +18,7 @@ class BatchReader {
   enum class Mode : std::uint8_t {
     blocking,
     cached,        // fails with Errc::timed_out instead of waiting for the disk
-    headers_only,  // like `cached`, but reads no records and verifies no CRC
+    headers_only,  // like `cached`, but reads no records and leaves their CRCs to verify_lent()
   };
   struct Selection {
     std::optional<std::uint64_t> begin;  // the position of the first requested batch, if it is below the limit
@@ -32,6 +33,8 @@ class BatchReader {
   // batch precedes that one, the result is Errc::corrupt.
   Result<Selection> select(std::uint64_t start);
   [[nodiscard]] Slice records() const;
+  // Returns whether `lent`, the bytes of the selection, are proven to be intact.
+  [[nodiscard]] bool verify_lent(ByteView lent) const;
   // Returns the base offset found at `start`, or kNoOffset if no batch begins there.
   [[nodiscard]] Offset first_offset() const { return first_offset_; }
   [[nodiscard]] bool start_verified() const { return previous_.has_value(); }
@@ -50,6 +53,7 @@ class BatchReader {
   Result<bool> take(const Header& header);
   Result<Header> next_header(std::uint64_t position);
   Status verify_crc(const Header& header);
+  [[nodiscard]] bool is_intact(const Header& header, ByteView bytes) const;
   Result<ByteView> load(std::uint64_t position, std::size_t size);
   [[nodiscard]] std::unexpected<Error> corrupt(std::uint64_t position, std::string_view reason) const;
 
@@ -59,6 +63,7 @@ class BatchReader {
   std::uint64_t window_position_ = 0;
   std::size_t loads_ = 0;
   std::optional<Header> previous_;
+  std::vector<Header> unverified_;
   Offset first_offset_ = kNoOffset;
   Selection selected_;
   Selection verified_;  // excludes a last batch that follows a gap, because only its successor bounds its offsets

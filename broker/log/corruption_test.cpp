@@ -132,6 +132,8 @@ TEST_CASE("a zero-copy read verifies records that are no longer recent") {
   t.append({.value = std::string(100'000, 'x')});
   t.log->age_records();
   t.log->age_records();
+  ReadPlan intact = t.log->plan_read(0, 1 << 20, 1).value();
+  CHECK(t.log->lend_cached(intact).value().has_value());
   t.disk->content(path_for_test(0, ".log"))->at(50'000) ^= 1U;
   ReadPlan plan = t.log->plan_read(0, 1 << 20, 1).value();
   CHECK_FALSE(t.log->lend_cached(plan).value().has_value());

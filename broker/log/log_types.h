@@ -77,7 +77,7 @@ class ReadPlan {
   Result<Slice> run();
   // On the run queue: nullopt if a disk would have to be waited for.
   Result<std::optional<Slice>> run_cached() { return read(false); }
-  // The same for records that are only sent on. Recent ones are not copied, and only their headers are verified.
+  // The same for records that are only sent on. They are not copied, and of recent ones only the headers are verified.
   Result<std::optional<Slice>> lend_cached();
   // Set by run() if the index had led past the wanted offset, to this one (kNoOffset: to no batch at all).
   std::optional<Offset> past_target() const { return past_target_; }

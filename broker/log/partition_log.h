@@ -125,7 +125,7 @@ class PartitionLog {
   void mark_corrupt(std::string_view reason) const {
     if (corruption_.empty()) corruption_ = reason;
   }
-  // A record counts as recent, and may be sent without a copy, until the second call after its append.
+  // A record counts as recent, and may be sent without a CRC check, until the second call after its append.
   void age_records() { recent_from_ = std::exchange(next_recent_from_, log_end_); }
   // [slow] Verifies the batches from which truncate_to(offset) would derive the new end, and returns that end. It is
   // below `offset` if that is inside a batch, or in a gap that compaction left.

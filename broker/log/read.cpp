@@ -153,11 +153,12 @@ void ReadPlan::note(std::uint64_t begin, std::size_t size, Offset reached) {
 }
 
 Result<std::optional<Slice>> ReadPlan::lend_cached() {
-  if (!file_ || !recent_ || position_ + lend_min_ > end_position_) return run_cached();
-  const auto selected = BatchReader(*this, BatchReader::Mode::headers_only).select(position_);
+  if (!file_ || position_ + lend_min_ > end_position_) return run_cached();
+  BatchReader reader(*this, BatchReader::Mode::headers_only);
+  const auto selected = reader.select(position_);
   if (!selected || selected->size < lend_min_) return run_cached();  // which also says what is wrong
   auto lent = file_->lend_cached(*selected->begin, selected->size);
-  if (!lent) return run_cached();
+  if (!lent || (*lent && !recent_ && !reader.verify_lent((*lent)->view))) return run_cached();
   if (*lent) note(*selected->begin, selected->size, selected->reached);
   return lent;
 }

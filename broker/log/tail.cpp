@@ -44,6 +44,9 @@ class FileWithTail final : public env::File {
     }
     return File::lend_cached(offset, size);  // the range is not contiguous
   }
+  bool verify_lent(std::uint64_t offset, ByteView lent, const std::function<bool()>& check) override {
+    return offset + lent.size() <= tail_.from ? file_->verify_lent(offset, lent, check) : check();
+  }
   [[nodiscard]] Result<std::uint64_t> size() const override { return end_; }
   [[nodiscard]] WallMs modified() const override { return file_ ? file_->modified() : kNoTimestamp; }
 

@@ -14,6 +14,7 @@
 
 #include "broker/real/lent_pages.h"
 #include "broker/real/sent_pages.h"
+#include "broker/real/verified_pages.h"
 
 namespace ordeal::real {
 namespace {
@@ -75,8 +76,20 @@ class RealFile final : public env::File {
     if (lent && !sendable_) sendable_ = can_detach_pages(descriptor);
     if (lent && *sendable_) return with_file_range(std::move(*lent), descriptor, offset, held);
     if (lent) return std::move(*lent);
+    verified_.clear();
     if (lent.error() == NotLent::on_disk) return std::nullopt;
     return File::lend_cached(offset, size);
+  }
+
+  bool verify_lent(std::uint64_t offset, ByteView lent, const std::function<bool()>& check) override {
+    if (!lends_pages_) return check();
+    const auto guarded = [&] { return check_mapped(lent, check); };
+    const auto range = file_range_of(lent);  // only these file systems are known to report every change
+    const auto now = std::chrono::system_clock::now().time_since_epoch();
+    struct stat facts{};
+    if (!range || ::fstat(range->descriptor, &facts) != 0) return guarded();
+    const auto changed = std::chrono::seconds(facts.st_ctim.tv_sec) + std::chrono::nanoseconds(facts.st_ctim.tv_nsec);
+    return verified_.verify({offset, offset + lent.size()}, changed, now, guarded);
   }
 
   Status write_at(std::uint64_t offset, std::span<const ByteView> parts) override {
@@ -145,6 +158,7 @@ class RealFile final : public env::File {
   const OpenFiles::FilePtr file_;
   const std::string path_;
   std::optional<bool> sendable_;  // asked at the first lending, which is on the run queue
+  VerifiedRanges verified_;       // used only on the run queue
 };
 
 }  // namespace

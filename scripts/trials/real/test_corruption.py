@@ -1,7 +1,38 @@
 """Corrupts the logs of one broker, which must repair them from the other replicas."""
 
 import pytest
-from harness import ROOT, ordeal, row, told, verdict
+from cluster import Cluster
+from harness import ROOT, ordeal, row, told, until, verdict
+
+from ordeal.kafka import admin
+
+
+def test_a_batch_that_was_just_verified_is_verified_again_after_its_file_changes(tmp_path):
+    cluster = Cluster(tmp_path, nodes=1).start()
+    (broker,) = admin.endpoints(cluster.bootstrap)
+    write = {
+        "Acks": -1,
+        "TimeoutMs": 30000,
+        "TopicData": [{"Name": "t", "PartitionData": [{"Records": {"Records": [{"Value": "x" * 100_000}]}}]}],
+    }
+
+    def fetch():
+        request = {"Topics": [{"Topic": "t", "Partitions": [{"PartitionMaxBytes": 1 << 20}]}]}
+        return admin.call(broker, "Fetch", 12, request)["Responses"][0]["Partitions"][0]
+
+    try:
+        admin.call(broker, "CreateTopics", 7, {"timeoutMs": 30000, "Topics": [{"Name": "t", "NumPartitions": 1, "ReplicationFactor": 1}]})
+        until(lambda: admin.call(broker, "Produce", 9, write)["Responses"][0]["PartitionResponses"][0]["ErrorCode"] == 0, 60, "the write")
+        cluster.stop()
+        cluster.log(1).unlink()  # start() looks for a line in it
+        cluster.start()  # the batch is then no longer recent
+        assert until(lambda: fetch()["Records"], 60, "the batch is served")[0]["Sound"]
+        with next(tmp_path.glob("**/t-0/*.log")).open("r+b") as segment:
+            segment.seek(50_000)
+            segment.write(b"y")
+        assert fetch()["ErrorCode"] != 0
+    finally:
+        cluster.stop()
 
 
 @pytest.mark.long
