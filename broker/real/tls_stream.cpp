@@ -54,7 +54,7 @@ class OpenSslStream final : public env::TlsStream {
         total += count;
       if (total > 0) co_return total;
       ORDEAL_CO_TRY(wants_input(0));
-      if (output_.size() > 2 * kOutputChunk) co_return fail(Errc::corrupt, "TLS: the peer does not read its responses");
+      if (unsent_ > 2 * kOutputChunk) co_return fail(Errc::corrupt, "TLS: the peer does not read its responses");
       ORDEAL_CO_TRY(co_await receive_input());
     }
   }
@@ -65,12 +65,12 @@ class OpenSslStream final : public env::TlsStream {
     for (ByteView part : parts) {
       while (!part.empty()) {
         const ByteView chunk = part.first(std::min(part.size(), kOutputChunk));
-        if (chunk.size() > kRecordMax) output_.reserve(output_.size() + chunk.size() + kRecordMax);
+        if (chunk.size() > kRecordMax) reserve_output(2 * kOutputChunk + kRecordMax);
         std::size_t count = 0;
         if (SSL_write_ex(ssl_.get(), chunk.data(), chunk.size(), &count) != 1)
           co_return fail(Errc::closed, "TLS: " + openssl::take_error());
         part = part.subspan(count);
-        if (output_.size() >= kOutputChunk) ORDEAL_CO_TRY(co_await send_output());
+        if (unsent_ >= kOutputChunk) ORDEAL_CO_TRY(co_await send_output());
       }
     }
     co_return co_await send_output();
@@ -90,16 +90,17 @@ class OpenSslStream final : public env::TlsStream {
       BIO_meth_set_read_ex(made, [](BIO* bio, char* to, std::size_t size, std::size_t* count) {
         ByteView& unread = owner(bio).unread_;
         *count = std::min(size, unread.size());
-        std::ranges::copy(as_text(unread.first(*count)), to);
+        std::copy_n(as_text(unread).data(), *count, to);  // libstdc++ 12's ranges::copy would copy single bytes
         unread = unread.subspan(*count);
         BIO_clear_retry_flags(bio);
         if (*count == 0) BIO_set_retry_read(bio);
         return *count == 0 ? 0 : 1;
       });
       BIO_meth_set_write_ex(made, [](BIO* bio, const char* from, std::size_t size, std::size_t* count) {
-        const ByteView bytes = as_bytes({from, size});
-        Bytes& output = owner(bio).output_;
-        output.insert(output.end(), bytes.begin(), bytes.end());
+        OpenSslStream& stream = owner(bio);
+        if (stream.unsent_ + size > stream.output_.size()) stream.reserve_output(2 * stream.unsent_ + size);
+        std::copy_n(as_bytes({from, size}).data(), size, stream.output_.data() + stream.unsent_);
+        stream.unsent_ += size;
         *count = size;
         return 1;
       });
@@ -133,10 +134,17 @@ class OpenSslStream final : public env::TlsStream {
     co_return Status{};
   }
 
+  void reserve_output(std::size_t size) {
+    if (size <= output_.size()) return;
+    Buffer larger(size);
+    std::copy_n(output_.data(), unsent_, larger.data());
+    output_ = std::move(larger);
+  }
+
   env::Task<Status> send_output() {
-    if (output_.empty()) co_return Status{};
-    const Bytes sending = std::exchange(output_, {});
-    co_return co_await transport_->write_all(sending);
+    if (unsent_ == 0) co_return Status{};
+    const Buffer sending = std::exchange(output_, Buffer(0));
+    co_return co_await transport_->write_all(ByteView(sending).first(std::exchange(unsent_, 0)));
   }
 
   std::unique_ptr<env::Stream> transport_;
@@ -145,7 +153,8 @@ class OpenSslStream final : public env::TlsStream {
   ByteView unread_;  // a part of input_
   bool more_pending_ = false;
   std::size_t expected_ = 0;
-  Bytes output_;
+  Buffer output_{0};  // from the block cache, because new pages would have to be faulted in
+  std::size_t unsent_ = 0;
 };
 
 }  // namespace
