@@ -179,6 +179,7 @@ ReplicaFetcher::Round ReplicaFetcher::prepare() {
   round.request.replica_state = {options.node_id, wiring_.broker_epoch()};
   round.request.min_bytes = options.replica_fetch_min_bytes;
   round.request.max_bytes = options.replica_fetch_response_max_bytes;
+  if (response_limit_ > 0) round.request.max_bytes = std::min(round.request.max_bytes, response_limit_);
   // Whoever was left out this time must not wait for the others' long poll.
   const Duration wait = round.next_ready == kForever ? options.replica_fetch_wait_max
                                                      : std::min(options.replica_fetch_wait_max, round.next_ready - now);
@@ -187,6 +188,17 @@ ReplicaFetcher::Round ReplicaFetcher::prepare() {
   if (env::buggify(context_.env, "fetcher.new_session")) session_.restart();
   session_.fill(round.request);
   return round;
+}
+
+// On a slow link, a response of the configured size may never arrive within the timeout.
+void ReplicaFetcher::adapt_response_limit(Duration time_left) {
+  constexpr std::int32_t kLeast = 16 << 10;
+  constexpr std::int32_t kMost = 1 << 20;
+  if (time_left <= 0s) {
+    response_limit_ = std::max(kLeast, (response_limit_ > 0 ? response_limit_ : kMost) / 4);
+  } else if (time_left > context_.options.replica_request_timeout) {
+    response_limit_ = response_limit_ < kMost ? 2 * response_limit_ : 0;
+  }
 }
 
 env::Task<> ReplicaFetcher::run(std::shared_ptr<ReplicaFetcher> self) {
@@ -208,6 +220,8 @@ env::Task<> ReplicaFetcher::run(std::shared_ptr<ReplicaFetcher> self) {
     wire::FetchRequest request = std::move(round.request);
     Result<wire::FetchResponse> response = co_await self->ask<wire::FetchRequest>(std::move(request), deadline);
     if (self->stopped_ && !self->acts_on_late_replies()) break;
+    const Duration time_left = deadline - context.env.scheduler.now();
+    if (response || time_left <= 0s) self->adapt_response_limit(time_left);
     if (!response) {
       self->session_.on_failure();
       co_await self->pause_after_failure();

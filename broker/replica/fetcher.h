@@ -93,6 +93,7 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   static env::Task<> count_down(RepairsPtr repairs, ReplicaPtr replica, env::Task<Status> work);
   static env::Task<> finish(RepairsPtr repairs);
   env::Task<> look_up_epochs(std::vector<Asked> asked);
+  void adapt_response_limit(Duration time_left);
   void postpone(const Replica& replica);
   env::Task<> pause_after_failure();
 
@@ -109,6 +110,7 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   Instant next_review_{};                // of all partitions
   std::vector<Asked> lookups_;  // out of range above the leader's start: ask where the epoch ends (A17)
   std::uint32_t failures_ = 0;  // in a row, of whole requests
+  std::int32_t response_limit_ = 0;  // lowered by timeouts; 0 if the configured limit applies
   bool news_ = false;           // follow() changed something since the last request was built
   bool stopped_ = false;
 };
