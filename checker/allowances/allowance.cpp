@@ -85,6 +85,14 @@ constexpr AllowanceKind kEndedLock{
     "A new leader epoch, a clock drift, or a confirmation after the earliest expiry of the lock; with a client that "
     "hides its sessions, or without traces, any fault",
     "From the first fetch to the last acknowledgement; a fault counts until 5 s after its heal"};
+constexpr AllowanceKind kDelayedRelease{
+    "delayed-release", Effect::stale, "A record that was skipped after its lock had expired, and delivered later",
+    "A fault or a new leader epoch, either of which can delay the write of the share state",
+    "A fault between the delivery and the skipping fetch, or a new epoch before the next delivery"};
+constexpr AllowanceKind kExpiredGroup{"expired-group", Effect::stale,
+                                      "Two owners in one generation, or a commit in an older one",
+                                      "None: the deletion of an empty group is not recorded, so the result is UNKNOWN",
+                                      "One of the two commits ended before the group's first committed offset"};
 
 std::string bounds_text(const Allowance& allowance, std::uint64_t t0_ns) {
   std::vector<std::string> parts;

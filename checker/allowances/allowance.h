@@ -29,14 +29,16 @@ struct AllowanceKind {
 // NOLINTBEGIN(readability-identifier-naming): constexpr where they are defined
 extern const AllowanceKind kRetention, kDeleteRecords, kCompaction, kUncleanElection, kPowerLoss, kDiskCorruption,
     kUnreplicatedWrite, kDeposedLeader, kDeposedCoordinator, kReissuedGeneration, kClientResend, kAbandonedBatch,
-    kProducerExpiry, kLateEndTxn, kLateWrite, kLateOffsetCommit, kLostDeliveries, kLoweredLimit, kEndedLock;
+    kProducerExpiry, kLateEndTxn, kLateWrite, kLateOffsetCommit, kLostDeliveries, kLoweredLimit, kEndedLock,
+    kDelayedRelease, kExpiredGroup;
 // NOLINTEND(readability-identifier-naming)
 
 inline constexpr std::array kAllowanceKinds{
     &kRetention,        &kDeleteRecords,     &kCompaction,     &kUncleanElection,    &kPowerLoss,
     &kDiskCorruption,   &kUnreplicatedWrite, &kDeposedLeader,  &kDeposedCoordinator, &kReissuedGeneration,
     &kClientResend,     &kAbandonedBatch,    &kProducerExpiry, &kLateEndTxn,         &kLateWrite,
-    &kLateOffsetCommit, &kLostDeliveries,    &kLoweredLimit,   &kEndedLock};
+    &kLateOffsetCommit, &kLostDeliveries,    &kLoweredLimit,   &kEndedLock,          &kDelayedRelease,
+    &kExpiredGroup};
 
 // The defaults mean that there is no such bound. All ranges are inclusive.
 struct Allowance {

@@ -62,6 +62,7 @@ std::unique_ptr<Causes> producer_restarts(Scope& scope);
 std::unique_ptr<Causes> late_requests(Scope& scope);
 std::unique_ptr<Causes> stale_responses(Scope& scope);
 std::unique_ptr<Causes> share_deliveries(Scope& scope);
+std::unique_ptr<Causes> expired_groups(Scope& scope);
 std::unique_ptr<Causes> lost_logs(Scope& scope);
 
 }  // namespace ordeal::checker

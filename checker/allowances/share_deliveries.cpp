@@ -19,6 +19,11 @@ class ShareDeliveries final : public Causes {
           {.kind = &kLoweredLimit,
            .cause = "a record that is waiting when the limit is lowered to its delivery count is delivered once more",
            .where = name});
+    if (anomaly.symptom == Symptom::interrupted_lock && anomaly.prop == &kLockNotReturned)
+      return stored({.kind = &kDelayedRelease,
+                     .cause = "a fault or a leader change can have delayed the release of an expired lock",
+                     .observed = evidence.knows_all_faults(),
+                     .where = name});
     if (anomaly.symptom == Symptom::interrupted_lock)
       return stored(
           {.kind = &kEndedLock,

@@ -48,7 +48,7 @@ constexpr PropertyKind kUnsafeMove{
     .title = "replicas are removed only when enough others are in sync",
     .says =
         "A reassignment never shrinks the ISR below min.insync.replicas, unless the ISR was already that small or "
-        "fewer replicas remain.",
+        "fewer replicas remain (internal topics are not checked).",
     .broken = "a reassignment left too few in-sync replicas",
     .area = &kReassignmentArea,
     .needs = &Journal::has_moves,

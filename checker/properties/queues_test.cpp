@@ -228,6 +228,13 @@ TEST_CASE("forgotten-record: past the start offset only if the leader has had no
         Standing::violated);
 }
 
+TEST_CASE("lock-not-returned: a late release is allowed only by a fault between the delivery and the skipping fetch") {
+  const auto status = [](Queue& queue) { return queue.get(8, 0, 2).of("lock-not-returned"); };
+  CHECK(status(Queue().get(7, 0, 1).fault("net.partition", 12).wait(14).get(8, 1, 1)) == Standing::allowed);
+  CHECK(status(Queue().fault("net.partition", 1).wait(7).get(7, 0, 1).wait(14).get(8, 1, 1)) == Standing::violated);
+  CHECK(status(Queue().get(7, 0, 1).wait(14).get(8, 1, 1).wait(1).fault("net.partition", 1)) == Standing::violated);
+}
+
 TEST_CASE("lock-not-returned: a later record is delivered first, or nothing is delivered") {
   CHECK(Queue().get(7, 0, 1).wait(14).get(8, 1, 1).get(8, 0, 2).of("lock-not-returned") == Standing::violated);
   CHECK(Queue().get(7, 0, 1).wait(14).get(8, 1, 1).get(8, 0, 3).of("lock-not-returned") == Standing::held);

@@ -83,10 +83,11 @@ TEST_CASE("double-ownership: a group without offsets is forgotten, and its gener
     TxnScript s = filled();
     s.init(1, "x").begin(0, 1).commit(3, member("a", 1), 1, 0).finish(0, kept, Type::ok, 1);
     s.commit(5, member("b", 1), 2).committed_in_the_end(5);
-    return violated(judged(s));
+    return judged(s);
   };
-  CHECK(played(false) == Names{});
-  CHECK(played(true) == Names{"double-ownership"});
+  CHECK(played(false).outcome == Outcome::unknown);
+  CHECK(played(false).find("double-ownership")->status == Standing::unknown);
+  CHECK(violated(played(true)) == Names{"double-ownership"});
 }
 
 TEST_CASE("a failover may roll back a generation only if no member had received its assignment") {

@@ -9,8 +9,6 @@
 // In a consumer group (KIP-848) each member has its own epoch, and some are behind. But a partition changes hands only into a
 // later epoch, so the first rule holds, and the second for each partition between different members. The third does not: a
 // member that was replaced may join again under its id.
-// A group with neither members nor offsets is forgotten, and the next one of its name begins at generation 1 again: what was
-// accepted before any offset was there to stay proves nothing about what came after.
 // Commits without a generation (nobody's, or of a client that does not tell) prove nothing.
 #include <algorithm>
 #include <map>
@@ -27,6 +25,11 @@ bool precedes_assignment(const Journal& journal, const OffsetCommit& commit) {
   const auto assigned = journal.first_assigned_ns.find({commit.group, commit.who->generation});
   return !journal.consumer_groups.contains(commit.group) &&
          (assigned == journal.first_assigned_ns.end() || assigned->second > commit.end_ns);
+}
+
+// A commit that left no offset is weaker evidence than a later one, because its group may have been deleted since.
+bool is_weak(const Journal& journal, const OffsetCommit& commit) {
+  return commit.txn != kNone && journal.txns[commit.txn].ended != Ended::committed;
 }
 
 // Returns whether an allowance matched. Later commits are then compared with the second one.
@@ -52,7 +55,9 @@ void owners(Scope& scope, const std::vector<const OffsetCommit*>& accepted) {
     scope.findings.looked(&kDoubleOwnership);
     Owner& owner = owners[{commit->group, commit->object, commit->who->generation}];
     if (owner.commit == nullptr) owner.commit = commit;
-    if (owner.told || name_of(*owner.commit->who) == name_of(*commit->who)) continue;
+    const bool same = name_of(*owner.commit->who) == name_of(*commit->who);
+    if (same && is_weak(scope.journal, *owner.commit)) owner.commit = commit;
+    if (owner.told || same) continue;
     owner.told = !add(scope, &kDoubleOwnership, *owner.commit, *commit);
     owner.commit = commit;
   }
@@ -74,7 +79,9 @@ void fenced(Scope& scope, const std::vector<const OffsetCommit*>& accepted) {
     auto done = by_end.begin();
     for (const OffsetCommit* commit : commits) {
       for (; done != by_end.end() && (*done)->end_ns < commit->invoke_ns; ++done)
-        if (newest == nullptr || (*done)->who->generation > newest->who->generation) newest = *done;
+        if (newest == nullptr || (*done)->who->generation > newest->who->generation ||
+            ((*done)->who->generation == newest->who->generation && is_weak(scope.journal, *newest)))
+          newest = *done;
       scope.findings.looked(&kFencedCommit);
       if (newest == nullptr || (of.second != kAllPartitions && newest->who->member == commit->who->member)) continue;
       if (commit->who->generation >= newest->who->generation) continue;
@@ -115,28 +122,13 @@ void replaced(Scope& scope, const std::vector<const OffsetCommit*>& accepted) {
   }
 }
 
-// By group, from when on it has offsets that stay.
-std::map<std::uint32_t, std::uint64_t> remembered(const Journal& journal) {
-  std::map<std::uint32_t, std::uint64_t> since;
-  for (const OffsetCommit& commit : journal.commits) {
-    const bool stays = commit.txn == kNone || journal.txns[commit.txn].ended == Ended::committed;
-    if (commit.state != Sent::ok || !stays) continue;
-    const auto [first, fresh] = since.emplace(commit.group, commit.end_ns);
-    if (!fresh) first->second = std::min(first->second, commit.end_ns);
-  }
-  return since;
-}
-
 }  // namespace
 
 void check_ownership(Scope& scope) {
-  const std::map<std::uint32_t, std::uint64_t> since = remembered(scope.journal);
   std::vector<const OffsetCommit*> accepted;
   for (const OffsetCommit& commit : scope.journal.commits) {
     const bool as_member = commit.who != nullptr && commit.who->generation >= 0 && !name_of(*commit.who).empty();
-    if (commit.state != Sent::ok || commit.group == kNone || !as_member) continue;
-    const auto known = since.find(commit.group);
-    if (known != since.end() && known->second <= commit.end_ns) accepted.push_back(&commit);
+    if (commit.state == Sent::ok && commit.group != kNone && as_member) accepted.push_back(&commit);
   }
   std::ranges::sort(accepted, {}, [](const OffsetCommit* c) { return std::pair(c->invoke_ns, c->end_ns); });
   owners(scope, accepted);

@@ -263,8 +263,9 @@ class ShareGroupCheck {
     auto other = std::ranges::lower_bound(by_time_, due, {}, &Acquisition::received_ns);
     for (; other != by_time_.end() && (*other)->received_ns < next.requested_ns; ++other) {
       if ((*other)->requested_ns < due || (*other)->offset <= held.offset || (*other)->node != held.node) continue;
-      if (!troubled(held.received_ns, (*other)->received_ns) && one_leader(held, next, next.received_ns))
-        scope_->findings.add(about(&kLockNotReturned, {&held, *other, &next}));
+      const bool calm = !troubled(held.received_ns, (*other)->received_ns) && one_leader(held, next, next.received_ns);
+      scope_->findings.add(
+          about(&kLockNotReturned, {&held, *other, &next}, calm ? Symptom::plain : Symptom::interrupted_lock));
       return;
     }
   }
