@@ -148,7 +148,7 @@ def test_no_factor_is_said_to_be_more_than_it_is():
 
 
 def test_a_row_takes_medians_and_says_what_is_better():
-    more = ratios.row("a", "produce", "x", "MB/s", ratios.MORE, [800, 400, 500], [90, 110, 100])
+    more = ratios.row(ratios.AIMED_ROWS["produce"], "produce", "x", "MB/s", ratios.MORE, [800, 400, 500], [90, 110, 100])
     assert more["times"] == 5.0 and more["holds"] is True and more["pairs"] == [800 / 90, 400 / 110, 5.0]
     less = ratios.row("b", "failover", "x", "ms", ratios.LESS, [100.0], [499.0])
     assert less["times"] == 4.99 and less["holds"] is False
@@ -156,15 +156,15 @@ def test_a_row_takes_medians_and_says_what_is_better():
 
 
 def test_almost_is_not_enough():
-    almost = ratios.row("a", "produce", "x", "MB/s", ratios.MORE, [399.9999], [100])
-    assert almost["holds"] is False and ratios.shown(almost)["times"] == "3.99x" and ratios.shown(almost)["verdict"] == "falls short"
+    almost = ratios.row(ratios.AIMED_ROWS["produce"], "produce", "x", "MB/s", ratios.MORE, [249.9999], [100])
+    assert almost["holds"] is False and ratios.shown(almost)["times"] == "2.49x" and ratios.shown(almost)["verdict"] == "falls short"
 
 
 def test_a_row_without_an_aim_has_no_verdict_and_one_without_figures_none_that_holds():
     assert ratios.shown(ratios.row("a", "single", "x", "s/GB", ratios.LESS, [1], [5]))["verdict"] == ""
-    missing = ratios.row("a", "produce", "x", "MB/s", ratios.MORE, [5], [])
+    missing = ratios.row(ratios.AIMED_ROWS["produce"], "produce", "x", "MB/s", ratios.MORE, [5], [])
     assert missing["holds"] is None and ratios.shown(missing)["verdict"] == "not measured" and ratios.aims_met([missing]) == []
-    nothing = ratios.row("a", "produce", "x", "MB/s", ratios.MORE, [5], [0])
+    nothing = ratios.row(ratios.AIMED_ROWS["produce"], "produce", "x", "MB/s", ratios.MORE, [5], [0])
     assert nothing["times"] is None and nothing["holds"] is None
 
 
@@ -185,7 +185,7 @@ def test_a_comparison_takes_turns_and_holds_each_row_against_its_aim(compared):
     document, said, tmp_path = compared
     figures = document["figures"]
     rows = {row["key"]: row for row in figures["rows"]}
-    assert rows["produce.page-cache.acks-all.12.none"]["times"] == 4.0 and rows["produce.page-cache.acks-all.12.none"]["holds"]
+    assert rows["produce.page-cache.acks-all.12.none"]["times"] == 4.0 and rows[ratios.AIMED_ROWS["produce"]]["holds"]
     assert rows["p99.fsync.end-to-end"]["times"] == 4.0
     assert rows["fetch.page-cache.acks-all.12.none.prebuilt"]["times"] == 4.0 and figures["kernel_cpu_s_per_gb"] == {"produce": 2.0, "fetch": 0.25}
     assert rows["rebalance"]["ours"]["median"] == 250 and rows["rebalance"]["holds"]
@@ -290,3 +290,9 @@ def test_the_plans_measure_what_they_promise():
     assert versus.DEFAULT.faults == {"page-cache": ("kill", "cut"), "fsync": ("kill", "cut")}
     for plan in (versus.DEFAULT, versus.FULL, versus.QUICK):  # the rate of latencies comes from the main row
         assert all(rows[0] == versus.MAIN for rows in plan.rows.values())
+
+
+def test_cpu_time_is_compared_with_the_kernel_limit():
+    rows = [ratios.row(key, "cpu", "x", "s/GB", ratios.LESS, [2.5], [9]) for key, _ in ratios.CPU_AIMS.values()]
+    found = ratios.over_kernel_limit(rows, {"produce": 2, "fetch": 2})
+    assert found == {"produce": {"times": 1.25, "aim": 1.2, "holds": False}, "fetch": {"times": 1.25, "aim": 1.3, "holds": True}}

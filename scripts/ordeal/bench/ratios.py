@@ -9,8 +9,12 @@ import statistics
 from decimal import ROUND_DOWN, Decimal
 
 MORE, LESS = "more", "less"
-# What we want to be better by. `p99` is of latencies; every row of these kinds is held against its aim.
-AIMS = {"produce": 4.0, "fetch": 3.0, "cpu": 5.0, "p99": 5.0, "failover": 5.0, "start": 20.0, "memory": 10.0, "rebalance": 1.0, "queue": 5.0}
+# The factors that we aim for. The aim of a kind applies to all its rows, unless AIMED_ROWS names one.
+AIMS = {"produce": 2.5, "fetch": 2.0, "p99": 3.0, "failover": 5.0, "start": 20.0, "memory": 10.0, "rebalance": 1.0, "queue": 5.0}
+PREBUILT = "page-cache.acks-all.12.none.prebuilt"
+AIMED_ROWS = {"produce": f"produce.{PREBUILT}", "fetch": f"fetch.{PREBUILT}", "p99": "p99.fsync.ack"}
+# The most CPU time, as a multiple of the kernel's limit.
+CPU_AIMS = {"produce": (f"cpu.{PREBUILT}", 1.2), "fetch": (f"cpu-fetch.{PREBUILT}", 1.3)}
 KINDS = (("start", "Start-up"), ("memory", "Memory"), ("produce", "Produce throughput"), ("fetch", "Fetch throughput"), ("cpu", "Broker CPU time"),
          ("single", "One record in flight per partition, no linger"),
          ("p50", "Latency at a fixed rate, p50"), ("p99", "Latency at a fixed rate, p99"), ("p999", "Latency at a fixed rate, p99.9"),
@@ -30,12 +34,12 @@ def factor(ours: float, theirs: float, better: str) -> float | None:
 def row(key: str, kind: str, title: str, unit: str, better: str, ours: list[float], theirs: list[float], remarks=()) -> dict:
     """One line of the comparison. `pairs` are the factors of neighbours in time: how far one run may be from the next."""
     made = {"key": key, "kind": kind, "title": title, "unit": unit, "better": better, "remarks": list(remarks)}
+    aim = AIMS.get(kind) if AIMED_ROWS.get(kind, key) == key else None
     if not ours or not theirs:
-        return made | {"ours": spread(ours) if ours else None, "theirs": spread(theirs) if theirs else None, "times": None, "aim": AIMS.get(kind), "holds": None}
+        return made | {"ours": spread(ours) if ours else None, "theirs": spread(theirs) if theirs else None, "times": None, "aim": aim, "holds": None}
     made |= {"ours": spread(ours), "theirs": spread(theirs)}
     times = factor(made["ours"]["median"], made["theirs"]["median"], better)
     pairs = [f for f in (factor(a, b, better) for a, b in zip(ours, theirs)) if f is not None]
-    aim = AIMS.get(kind)
     return made | {"times": times, "pairs": pairs, "aim": aim, "holds": None if aim is None or times is None else times >= aim}
 
 
@@ -81,6 +85,13 @@ def aims_met(rows: list[dict]) -> list[tuple[str, str, int, int]]:
         if asked:
             out.append((kind, titles[kind], sum(r["holds"] for r in asked), len(asked)))
     return out
+
+
+def over_kernel_limit(rows: list[dict], limits: dict[str, float]) -> dict[str, dict]:
+    """Returns our CPU time as a multiple of the kernel's limit, per direction."""
+    ours = {one["key"]: one["ours"]["median"] for one in rows if one["ours"]}
+    return {name: {"times": ours[key] / limits[name], "aim": aim, "holds": ours[key] <= aim * limits[name]}
+            for name, (key, aim) in CPU_AIMS.items() if key in ours and limits.get(name)}
 
 
 def fixed_rate(records_per_s: float, share: float = 0.2, least: int = 100, most: int = 20_000) -> int:

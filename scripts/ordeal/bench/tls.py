@@ -13,6 +13,7 @@ from ordeal.bench.warm_up import PARTITIONS, ROUNDS_MAX, warm_up
 from ordeal.errors import OrdealError
 from ordeal.terminal import Terminal
 
+AIMS = {"produce_mb_per_s": 1.8}
 ROWS = {
     "produce_mb_per_s": "produce, MB/s",
     "produce_cpu_s_per_gb": "produce, broker CPU s per GB",
@@ -55,4 +56,5 @@ def show(terminal: Terminal, measurements: dict[str, Any]) -> None:
     terminal.line(f"\n{'with TLS, median':<32}" + "".join(f"{side:>10}" for side in sides) + f"{'ratio':>10}")
     for key, title in ROWS.items():
         theirs, ours = (statistics.median(one[key] for one in rounds) for rounds in sides.values())
-        terminal.line(f"{title:<32}{theirs:>10.1f}{ours:>10.1f}{ours / theirs:>10.2f}")
+        aim = f"  aim {AIMS[key]:g}: {'holds' if ours >= AIMS[key] * theirs else 'falls short'}" if key in AIMS else ""
+        terminal.line(f"{title:<32}{theirs:>10.1f}{ours:>10.1f}{ours / theirs:>10.2f}{aim}")

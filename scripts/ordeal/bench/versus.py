@@ -68,6 +68,8 @@ class Plan:
     queue_s: float = 4
     single_s: float = 2
     latency_s: float = 8
+    fsync_samples: int = 10_000  # of latency, at least; with fewer, one stall of the disk decides the p99
+    groups: bool = True
     rows: dict = field(default_factory=lambda: {PAGE: DEFAULT_PAGE, FSYNC: FETCHED})
     faults: dict = field(default_factory=lambda: {PAGE: ("kill", "cut"), FSYNC: ("kill", "cut")})
     memory_mb: int = 5 * MB_MAX  # made ready for each throughput measurement: three replicas, with the warm-up
@@ -80,7 +82,8 @@ class Plan:
 
 DEFAULT = Plan()
 FULL = replace(DEFAULT, rounds=5, produce_s=6, latency_s=20, rows={PAGE: (*ALL, PREBUILT), FSYNC: (*ALL, PREBUILT)}, repeats=2)
-QUICK = Plan(rounds=1, warm_up_rounds=0, memory_mb=100, produce_s=1, fetch_s=1, queue_s=0.5, single_s=1, latency_s=1, rows={PAGE: FETCHED, FSYNC: (MAIN,)}, faults={PAGE: ("kill",), FSYNC: ()}, idle_s=0.5, settle_s=0.5, behind_s=0.5)
+DATA_PATH = replace(DEFAULT, rows={PAGE: FETCHED, FSYNC: ()}, faults={PAGE: (), FSYNC: ()}, groups=False)
+QUICK = Plan(rounds=1, fsync_samples=0, warm_up_rounds=0, memory_mb=100, produce_s=1, fetch_s=1, queue_s=0.5, single_s=1, latency_s=1, rows={PAGE: FETCHED, FSYNC: (MAIN,)}, faults={PAGE: ("kill",), FSYNC: ()}, idle_s=0.5, settle_s=0.5, behind_s=0.5)
 
 
 class Samples:
@@ -165,7 +168,7 @@ class Versus:
             if durability == PAGE:
                 self.samples.add("memory.loaded", side, statistics.mean(cluster.resident_mb()))
             self._faults(cluster, side, durability, live)
-            if durability == PAGE:  # last: they leave many partitions behind
+            if durability == PAGE and self.plan.groups:  # last: they leave many partitions behind
                 live("a share group")
                 self._queue(cluster, side)
                 live("a consumer group")
@@ -228,8 +231,11 @@ class Versus:
         cluster.topic(topic, MAIN.partitions)
         cluster.settle()
         await_calm(cluster.folder, self.plan.latency_s)
+        seconds = max(self.plan.latency_s, self.plan.fsync_samples // rate + 1 if durability == FSYNC else 0)
+        cluster.load_s += seconds
         done = cluster.load("latency", "--topic", topic, "--partitions", MAIN.partitions, "--acks", MAIN.acks, "--size", SIZE, "--rate", rate, "--linger-ms", 0,
-                            "--seconds", self.plan.latency_s)
+                            "--seconds", seconds)
+        self.samples.add(f"samples.{durability}", side, done["acked"])
         for kind, name, count in (("ack", "ack_us", done["acked"]), ("end-to-end", "end_to_end_us", done["received"])):
             for quantile in ("p50", "p99", "p999"):
                 if not count:  # of no records there is no latency, least of all one of 0 ms
@@ -349,19 +355,21 @@ class Versus:
 
     def document(self) -> dict:
         rows = self.rows()
+        limits = {k: statistics.median(v) for k, v in self.samples.values.get("kernel", {}).items()}
         return {"ours": OURS, "theirs": self.theirs, "titles": self.titles, "rounds": self.plan.rounds, "nodes": NODES, "rows": rows, "kinds": [list(k) for k in ratios.KINDS],
                 "aims": [{"kind": k, "title": t, "holds": h, "of": n, "factor": ratios.AIMS[k]} for k, t, h, n in ratios.aims_met(rows)],
                 "rates": {d: {"records_per_s": r, "share_of_their_maximum": self._share(d)} for d, r in self.rates.items()},
                 "client_processors": {k.removeprefix("client."): v for k, v in self.samples.values.items() if k.startswith("client.")},
                 "generator_behind_ms": {k.removeprefix("behind."): v for k, v in self.samples.values.items() if k.startswith("behind.")},
                 "warm_up_cpu_s_per_gb": {k.removeprefix("warm-up."): v for k, v in self.samples.values.items() if k.startswith("warm-up.")},
-                "kernel_cpu_s_per_gb": {k: statistics.median(v) for k, v in self.samples.values.get("kernel", {}).items()},
+                "kernel_cpu_s_per_gb": limits, "cpu_over_kernel_limit": ratios.over_kernel_limit(rows, limits),
+                "latency_samples": {d: self.samples.values.get(f"samples.{d}", {}) for d in self.plan.rows},
                 "ports_open_ms": self.samples.values.get("start.ports", {}), "failures": self.failures, "equal_timeouts": EQUAL, "settings": self.settings}
 
 
 def measure(folder: Path, arguments, terminal: Terminal) -> tuple[dict, dict]:
     """(figures, versions)"""
-    plan = FULL if arguments.full else QUICK if arguments.quick else DEFAULT
+    plan = FULL if arguments.full else QUICK if arguments.quick else DATA_PATH if arguments.only else DEFAULT
     if arguments.rounds:
         plan = replace(plan, rounds=arguments.rounds)
     options = targets.options_of(arguments.target, arguments)
@@ -392,3 +400,5 @@ def show(terminal: Terminal, figures: dict) -> None:
         terminal.line(f"failed: {failure}")
     for aim in figures["aims"]:
         terminal.line(f"aim: {aim['title'].lower()} at least {aim['factor']:g} times better: {aim['holds']} of {aim['of']} rows hold")
+    for name, cpu in figures["cpu_over_kernel_limit"].items():
+        terminal.line(f"aim: CPU time to {name} at most {cpu['aim']:g} times the kernel limit: {cpu['times']:.3f}, {ratios.verdict_words(cpu)}")

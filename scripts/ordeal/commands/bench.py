@@ -22,6 +22,7 @@ TARGETS = {"broker": ("ordeal-broker", "ordeal-nemesis", "ordeal-load"), "versus
 TARGETS["tls"] = TARGETS["moves"]
 BESIDE_ANOTHER = ("versus", "moves", "tls")
 FULL_LOAD, SCALE = "full-load", "scale"  # the sections of `bench broker` that can run alone
+DATA_PATH = "data-path"
 VERSUS_ONLY = ("target", "full", "kafka_version", "kafka_home")
 CHECK_SIZES = (1_000_000, 10_000_000)
 SIM_SEEDS = 10
@@ -39,7 +40,7 @@ def parser() -> Parser:
     targets.add_options(versus, without=targets.DEFAULT)
     versus.add_argument("--full", action="store_true", help="run every combination, with longer and more rounds (over an hour)")
     versus.add_argument("--rounds", type=int, metavar="N", help="rounds per broker, also of `bench throwaway` (default 3, or 5 with --full); with `bench broker`, repetitions of the full-load section (default 1)")
-    p.add_argument("--only", choices=(FULL_LOAD, SCALE), help="with `bench broker`: only test whether leadership is stable under full load, or only measure "
+    p.add_argument("--only", choices=(FULL_LOAD, SCALE, DATA_PATH), help="with `bench versus`, data-path: only throughput, CPU time and latency; with `bench broker`: only test whether leadership is stable under full load, or only measure "
                    "the cost of idle partitions and connections; the latter accepts --target")
     p.add_argument("--log", type=int, metavar="N", help="with `bench check`: check only a log of N operations (about 50 bytes of memory each)")
     p.add_argument("--versus", choices=judges.JUDGES, help="with `bench check`: also run this checker on the same histories")
@@ -88,7 +89,10 @@ def _refuse(arguments) -> None:
         raise usage("--log is an option of `bench check` and cannot be combined with --versus: only Ordeal's checker supports logs")
     if arguments.log is not None and not 0 < arguments.log < 2**32:
         raise usage("--log must be at least 1 and less than 2^32")
-    if arguments.only and arguments.what != "broker":
+    if arguments.only == DATA_PATH:
+        if arguments.what != "versus" or arguments.full or arguments.quick:
+            raise usage("--only data-path is an option of `bench versus`, without --full or --quick")
+    elif arguments.only and arguments.what != "broker":
         raise usage("--only is an option of `bench broker`")
     if arguments.rounds is not None and arguments.what not in ("broker", "throwaway", *BESIDE_ANOTHER):
         raise usage("--rounds is an option of `bench versus`, `bench moves`, `bench throwaway` and `bench broker`")
