@@ -8,6 +8,8 @@
 #include <set>
 #include <utility>
 
+#include "broker/security/subnet.h"
+
 namespace ordeal::security {
 namespace {
 
@@ -30,7 +32,8 @@ bool implies(Operation allowed, Operation requested) {
 bool applies(const wire::AclBinding& acl, const Requester& who, Operation operation) {
   if (acl.principal != who.principal && acl.principal != who.former_principal && acl.principal != "User:*")
     return false;
-  if (acl.host != who.host && acl.host != kWildcard) return false;
+  const std::optional<Subnet> subnet = Subnet::parse(acl.host);
+  if (subnet ? !subnet->contains(who.host) : acl.host != who.host && acl.host != kWildcard) return false;
   return acl.operation == operation || acl.operation == Operation::all ||
          (acl.permission_type == Permission::allow && implies(acl.operation, operation));
 }
@@ -67,6 +70,8 @@ std::optional<std::string> problem_of(const wire::AclBinding& acl) {
   if (acl.resource_type == Resource::cluster && acl.resource_name != kClusterName)
     return "the cluster's name must be kafka-cluster";
   if (!acl.principal.contains(':')) return "the principal must have the form TYPE:NAME, such as User:alice";
+  if (acl.host.empty() || (acl.host.contains('/') && !Subnet::parse(acl.host)))
+    return "the host must be *, an address, or a range such as 10.0.0.0/8";
   return std::nullopt;
 }
 

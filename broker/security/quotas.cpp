@@ -8,14 +8,12 @@
 namespace ordeal::security {
 
 std::optional<Quota> find_quota(const Quotas& quotas, std::string_view key, std::string_view user,
-                                std::string_view client_id) {
+                                std::string_view client_id, std::string_view former_user) {
   if (quotas.empty()) return std::nullopt;
   const QuotaEntity own{named_entity(user), named_entity(client_id)};
-  const auto by_precedence = [](const std::string& name) {
-    return std::array{name, std::string(kDefaultEntity), std::string()};
-  };
-  for (const std::string& user_part : by_precedence(own.user)) {
-    for (const std::string& client_part : by_precedence(own.client_id)) {
+  const std::string former = named_entity(former_user.empty() ? user : former_user);
+  for (const std::string& user_part : {own.user, former, std::string(kDefaultEntity), std::string()}) {
+    for (const std::string& client_part : {own.client_id, std::string(kDefaultEntity), std::string()}) {
       const auto entity = quotas.find({user_part, client_part});
       if (entity == quotas.end()) continue;
       const auto rate = entity->second.find(key);

@@ -32,9 +32,10 @@ struct Quota {
   QuotaEntity shared_by;  // all requests that map to the same entity are counted together
   double bytes_per_second = 0;
 };
-// Returns the most specific quota that applies. `key` must outlive the result.
+// Returns the most specific quota that applies. `key` must outlive the result. `former_user` is another spelling of the
+// user, or empty.
 std::optional<Quota> find_quota(const Quotas& quotas, std::string_view key, std::string_view user,
-                                std::string_view client_id);
+                                std::string_view client_id, std::string_view former_user = "");
 
 // A token bucket per quota. An idle client may use `window` times its rate at once, as with Kafka's sampled rates.
 class Throttles {

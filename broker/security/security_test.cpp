@@ -7,6 +7,7 @@
 #include "broker/security/principal_rules.h"
 #include "broker/security/quotas.h"
 #include "broker/security/scram.h"
+#include "broker/security/subnet.h"
 
 namespace ordeal::security {
 namespace {
@@ -107,6 +108,20 @@ TEST_CASE("the most specific quota applies, and a default quota is not shared") 
   CHECK(quota("a", "d").shared_by == QuotaEntity{"=a", ""});
   CHECK(quota("b", "d").shared_by == QuotaEntity{"", "=d"});
   CHECK_FALSE(find_quota(quotas, kConsumerByteRate, "a", "c").has_value());
+  CHECK(find_quota(quotas, kProducerByteRate, "respelled", "d", "a").value_or(Quota{}).bytes_per_second == 2);
+}
+
+TEST_CASE("a subnet contains exactly the addresses of its family that have its prefix") {
+  const auto contains = [](const char* subnet, const char* host) {
+    return Subnet::parse(subnet).value_or(Subnet{}).contains(host);
+  };
+  for (const char* host : {"10.0.2.0", "10.0.3.255"}) CHECK(contains("10.0.2.7/23", host));
+  for (const char* host : {"10.0.1.255", "10.0.4.0", "a00:207::"}) CHECK_FALSE(contains("10.0.2.7/23", host));
+  CHECK(contains("0.0.0.0/0", "255.1.1.1"));
+  CHECK(contains("::/127", "0:0:0:0:0:0:0:1"));
+  CHECK_FALSE(contains("::/128", "0:0:0:0:0:0:0:1"));
+  for (const char* text : {"10.0.0.0/33", "::/129", "10.0.0.0/", "10.0.0.0/-1", "10.0.0/8", "10.0.0.0/8/8", "/8"})
+    CHECK_FALSE(Subnet::parse(text).has_value());
 }
 
 TEST_CASE("a client may use one window at once, and idle clients are forgotten") {

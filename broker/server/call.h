@@ -16,8 +16,9 @@ struct Call {
   Endpoint peer;
   std::uint64_t connection = 0;
   std::string principal;
-  security::Access access;   // as of the request's arrival
-  bool from_broker = false;  // it came through the inter-broker listener, and the principal may act as a broker
+  security::Access access;       // as of the request's arrival
+  bool from_broker = false;      // it came through the inter-broker listener, and the principal may act as a broker
+  std::string former_principal;  // the spelling of release 0.2.0, or empty
 };
 
 }  // namespace ordeal::server

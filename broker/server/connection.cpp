@@ -115,6 +115,7 @@ env::Task<> Connection::reauthenticate(Slice frame) {
 
 Call Connection::call_of(const wire::RequestHeader& header) const {
   Call call{header.api_version, listener_, header.client_id.value_or(""), stream_->peer(), number_, session_.principal};
+  call.former_principal = session_.former_principal;
   call.access = services_.policy.access_of(session_, call.peer);
   call.from_broker = listener_ == services_.config.inter_broker_listener &&
                      call.access.allows(security::Operation::cluster_action, security::Resource::cluster);

@@ -43,8 +43,8 @@ security::Access Policy::access_of(const security::Session& session, const Endpo
 
 std::optional<security::Quota> Policy::quota_of(const Call& call, std::string_view key) {
   follow_image();
-  const std::string_view user = std::string_view(call.principal).substr(call.principal.find(':') + 1);
-  return security::find_quota(quotas_, key, user, call.client_id);
+  const auto user = [](std::string_view principal) { return principal.substr(principal.find(':') + 1); };
+  return security::find_quota(quotas_, key, user(call.principal), call.client_id, user(call.former_principal));
 }
 
 }  // namespace ordeal::server
