@@ -1,4 +1,4 @@
-// The settings of groups and client metrics subscriptions in Apache Kafka 4.3. Those of consumer groups and share
+// The settings of groups and client metrics subscriptions in Apache Kafka 4.4. Those of consumer groups and share
 // groups take effect; the others are only stored and described.
 #include "broker/base/config_groups.h"
 
@@ -35,6 +35,8 @@ constexpr auto kGroupKeys = std::to_array<ConfigKey>({
     group("consumer.assignment.interval.ms", 0),
     group("consumer.heartbeat.interval.ms", 1),
     group("consumer.session.timeout.ms", 1),
+    group("errors.deadletterqueue.copy.record.enable", boolean, "false", ""),
+    group("errors.deadletterqueue.topic.name", string, "", ""),
     group("share.assignment.interval.ms", 0),
     group("share.auto.offset.reset", string, "latest", ""),
     group("share.delivery.count.limit", 2),
@@ -199,6 +201,8 @@ Result<std::string> plain_group_value(const BrokerConfig& broker, std::string_vi
   if (!plain) return wrong(fmt::format("Invalid value {} for configuration {}: {}", value, name, plain.error().text));
   if (name == "share.auto.offset.reset" && !resource_keys::is_offset_reset(*plain))
     return wrong(fmt::format("{}={}: must be latest, earliest or by_duration:PnDTnHnMnS", name, value));
+  if (name == "errors.deadletterqueue.topic.name" && plain->starts_with("__"))
+    return wrong(fmt::format("{}={}: must not begin with __", name, value));
   if (key->type != ConfigType::int32) return plain;
   if (auto beyond = resource_keys::out_of_bounds(broker, name, config_text::to_integer(*plain).value_or(0)))
     return wrong(std::move(*beyond));
@@ -256,7 +260,9 @@ ShareGroupConfig share_group_config(const BrokerConfig& broker, const ConfigMap&
           .read_committed = text("share.isolation.level") == "read_committed",
           .renews = text("share.renew.acknowledge.enable") != "false",
           .from_start = reset == "earliest",
-          .from_ago = resource_keys::reset_duration(reset)};
+          .from_ago = resource_keys::reset_duration(reset),
+          .dead_letter_topic = text("errors.deadletterqueue.topic.name"),
+          .copies_dead_letters = text("errors.deadletterqueue.copy.record.enable") == "true"};
 }
 
 Result<std::string> plain_metrics_value(std::string_view name, std::string_view value) {

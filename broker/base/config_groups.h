@@ -36,6 +36,8 @@ struct ShareGroupConfig {
   // Where the group starts in a partition that it has never read: at the end, at the start, or a given time ago.
   bool from_start = false;
   std::optional<std::chrono::milliseconds> from_ago;
+  std::string dead_letter_topic;  // empty if there is none
+  bool copies_dead_letters = false;
 };
 
 // Check at start-up that the broker's settings for such groups are consistent.

@@ -166,7 +166,7 @@ TEST_CASE("every topic setting is described with the source of its value") {
   const auto broker = parse_broker_config(production_file(), "f");
   REQUIRE(broker.has_value());
   const auto all = describe_topic(*broker, {{"retention.ms", "9"}, {"preallocate", "TRUE"}});
-  CHECK(all.size() == 33);
+  CHECK(all.size() == 37);
   CHECK(shown(find(all, "retention.ms")) == "9; topic retention.ms=9");
   CHECK(shown(find(all, "preallocate")) ==
         "true; topic preallocate=true; file log.preallocate=False; default log.preallocate=false");
@@ -189,7 +189,7 @@ TEST_CASE("every broker setting is described, except Kafka's internal ones") {
   const auto all = describe_broker(*broker);
   const auto kafkas = std::ranges::count_if(
       all, [](const DescribedConfig& one) { return !one.name.starts_with("ordeal.") && one.name != "cluster.id"; });
-  CHECK(kafkas == 343);  // 340, two OAuth settings of 4.4, and listener.name.client.max.connections
+  CHECK(kafkas == 351);  // 350, and listener.name.client.max.connections
   CHECK(shown(find(all, "listener.name.client.max.connections")) ==
         "5000; file listener.name.client.max.connections=5000; file max.connections=10000; default "
         "max.connections=2147483647");

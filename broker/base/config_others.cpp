@@ -1,4 +1,4 @@
-// The settings of Apache Kafka 4.3 that this broker does not use, with Kafka's names, types, defaults and ranges.
+// The settings of Apache Kafka 4.4 that this broker does not use, with Kafka's names, types, defaults and ranges.
 #include <array>
 
 #include "broker/base/config_keys.h"
@@ -48,6 +48,7 @@ constexpr auto kWithoutMeaning = std::to_array<Row>({
     {"group.coordinator.threads", int32, "4", 1},
     {"group.share.assignors", list, "simple"},
     {"group.streams.assignment.interval.ms", int32, "1000", 0},
+    {"group.streams.assignors", list, "sticky"},
     {"group.streams.heartbeat.interval.ms", int32, "5000", 1},
     {"group.streams.initial.rebalance.delay.ms", int32, "3000", 0},
     {"group.streams.max.assignment.interval.ms", int32, "15000", 0},
@@ -59,7 +60,9 @@ constexpr auto kWithoutMeaning = std::to_array<Row>({
     {"group.streams.min.heartbeat.interval.ms", int32, "5000", 1},
     {"group.streams.min.session.timeout.ms", int32, "45000", 1},
     {"group.streams.num.standby.replicas", int32, "0", 0},
+    {"group.streams.rack.aware.assignment.tags", list, ""},
     {"group.streams.session.timeout.ms", int32, "45000", 1},
+    {"group.streams.topology.description.plugin.class", class_name, {}},
     {"initial.broker.registration.timeout.ms", int32, "60000"},
     {"kafka.metrics.polling.interval.secs", int32, "10", 1},
     {"kafka.metrics.reporters", list, ""},
@@ -75,6 +78,8 @@ constexpr auto kWithoutMeaning = std::to_array<Row>({
     {"log.flush.start.offset.checkpoint.interval.ms", int32, "60000", 0},
     {"log.local.retention.bytes", int64, "-2", -2},
     {"log.local.retention.ms", int64, "-2", -2},
+    {"log.remote.copy.lag.bytes", int64, "-1", -1},
+    {"log.remote.copy.lag.ms", int64, "0", -1},
     {"log.roll.jitter.hours", int32, "0", 0},
     {"log.roll.jitter.ms", int64, {}},
     {"metadata.log.max.record.bytes.between.snapshots", int64, "20971520", 1},
@@ -157,9 +162,18 @@ constexpr auto kWithoutMeaning = std::to_array<Row>({
 constexpr auto kInternal = std::to_array<Row>({
     {"controller.performance.always.log.threshold.ms", int64, "2000", 0},
     {"controller.performance.sample.period.ms", int64, "60000", 100},
+    {"group.consumer.assignor.offload.enable", boolean, "true"},
     {"group.consumer.regex.refresh.interval.ms", int32, "600000", 10000},
+    {"group.share.assignor.offload.enable", boolean, "true"},
+    {"group.share.dlq.manager.class.name", string, "org.apache.kafka.server.share.dlq.DefaultShareGroupDLQManager"},
     {"group.share.initialize.retry.interval.ms", int32, "30000", 1},
     {"group.share.persister.class.name", string, "org.apache.kafka.server.share.persister.DefaultStatePersister"},
+    {"group.streams.acceptable.recovery.lag", int64, "10000", 0},
+    {"group.streams.assignor.offload.enable", boolean, "true"},
+    {"group.streams.max.warmup.replicas", int32, "20", 0},
+    {"group.streams.min.task.offset.interval.ms", int32, "15000", 1},
+    {"group.streams.num.warmup.replicas", int32, "2", 0},
+    {"group.streams.task.offset.interval.ms", int32, "60000", 1},
     {"internal.metadata.delete.delay.millis", int64, "60000"},
     {"internal.metadata.log.segment.bytes", int32, {}},
     {"internal.metadata.max.batch.size.in.bytes", int32, "8388608"},

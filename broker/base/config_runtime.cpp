@@ -1,4 +1,4 @@
-// Dynamic broker settings: which ones Apache Kafka 4.3 allows, and how a change is applied.
+// Dynamic broker settings: which ones Apache Kafka 4.4 allows, and how a change is applied.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -19,6 +19,8 @@ constexpr auto kChangeable = std::to_array<std::string_view>({
     "compression.zstd.level",
     "config.providers",
     "cordoned.log.dirs",
+    "errors.deadletterqueue.auto.create.topics.enable",
+    "errors.deadletterqueue.topic.name.prefix",
     "follower.fetch.last.tiered.offset.enable",
     "group.consumer.assignment.interval.ms",
     "group.coordinator.cached.buffer.max.bytes",
@@ -47,6 +49,8 @@ constexpr auto kChangeable = std::to_array<std::string_view>({
     "log.message.timestamp.before.max.ms",
     "log.message.timestamp.type",
     "log.preallocate",
+    "log.remote.copy.lag.bytes",
+    "log.remote.copy.lag.ms",
     "log.retention.bytes",
     "log.retention.ms",
     "log.roll.jitter.ms",
@@ -57,6 +61,7 @@ constexpr auto kChangeable = std::to_array<std::string_view>({
     "max.connections",
     "max.connections.per.ip",
     "max.connections.per.ip.overrides",
+    "max.decompressed.message.bytes",
     "message.max.bytes",
     "metric.reporters",
     "min.insync.replicas",

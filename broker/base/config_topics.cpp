@@ -1,4 +1,4 @@
-// The topic settings and the broker settings that provide their defaults. Ranges are those of Kafka 4.3, or wider.
+// The topic settings and the broker settings that provide their defaults. Ranges are those of Kafka 4.4, or wider.
 #include <algorithm>
 
 #include "broker/base/config_keys.h"
@@ -44,6 +44,7 @@ std::vector<TopicKey> make_topic_keys() {
       topic("local.retention.bytes", int64, -2, kMax64, {{"log.local.retention.bytes"}}),
       topic("local.retention.ms", int64, -2, kMax64, {{"log.local.retention.ms"}}),
       topic("max.compaction.lag.ms", int64, 1, kMax64, {{"log.cleaner.max.compaction.lag.ms"}}),
+      topic("max.decompressed.message.bytes", int32, 1, 2147483639, {{"max.decompressed.message.bytes"}}),
       topic("max.message.bytes", int32, 0, kMax32, {{"message.max.bytes"}}),
       topic("message.timestamp.after.max.ms", int64, 0, kMax64, {{"log.message.timestamp.after.max.ms"}}),
       topic("message.timestamp.before.max.ms", int64, 0, kMax64, {{"log.message.timestamp.before.max.ms"}}),
@@ -52,6 +53,8 @@ std::vector<TopicKey> make_topic_keys() {
       topic("min.compaction.lag.ms", int64, 0, kMax64, {{"log.cleaner.min.compaction.lag.ms"}}),
       topic("min.insync.replicas", int32, 1, kMax32, {{"min.insync.replicas"}}),
       topic("preallocate", boolean, 0, 0, {{"log.preallocate"}}),
+      topic("remote.copy.lag.bytes", int64, -1, kMax64, {{"log.remote.copy.lag.bytes"}}),
+      topic("remote.copy.lag.ms", int64, -1, kMax64, {{"log.remote.copy.lag.ms"}}),
       topic("retention.bytes", int64, kUnbounded, kMax64, {{"log.retention.bytes"}}),
       topic("retention.ms", int64, -1, kMax64,
             {{"log.retention.ms"}, {"log.retention.minutes", kMinute}, {"log.retention.hours", kHour}}),
@@ -62,6 +65,9 @@ std::vector<TopicKey> make_topic_keys() {
       topic("unclean.leader.election.enable", boolean, 0, 0, {{"unclean.leader.election.enable"}}),
       {{"internal.segment.bytes", int32, std::nullopt, 14, kMax32, "",
         "Like segment.bytes, but without Kafka's minimum.", ConfigUse::works, true},
+       {}},
+      {{"errors.deadletterqueue.group.enable", boolean, "false", 0, 0, "",
+        "Share groups may use this topic for dead letters."},
        {}},
       lone("follower.replication.throttled.replicas", list, ""),
       lone("leader.replication.throttled.replicas", list, ""),

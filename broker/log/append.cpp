@@ -297,6 +297,10 @@ std::optional<AppendError> PartitionLog::check_records(const wire::BatchView& ba
     const auto more = reader->next(record);
     if (!more) return refuse(ErrorCode::invalid_record, more.error().text);
     if (!*more) break;
+    if (batch.codec_id() != 0 && std::cmp_greater(record.body_size, config_.max_decompressed_bytes)) {
+      return refuse(ErrorCode::invalid_record, fmt::format("a record has {} bytes, max.decompressed.message.bytes is {}",
+                                                           record.body_size, config_.max_decompressed_bytes));
+    }
     max_timestamp = std::max(max_timestamp, record.timestamp);
     in_order = in_order && record.offset == batch.base_offset() + index;
     const WallMs time = record.timestamp;

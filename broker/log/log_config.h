@@ -18,6 +18,7 @@ struct LogConfig {
   std::int64_t retention_ms = 7LL * 24 * 3600 * 1000;  // retention.ms, -1 for none
   std::int64_t retention_bytes = -1;                   // retention.bytes, -1 for none
   std::int32_t max_message_bytes = 1048588;            // max.message.bytes, of a whole batch as sent
+  std::int32_t max_decompressed_bytes = 2147483639;    // max.decompressed.message.bytes, per record
   bool log_append_time = false;                        // message.timestamp.type=LogAppendTime
   std::int64_t timestamp_before_max_ms = std::numeric_limits<std::int64_t>::max();  // message.timestamp.before.max.ms
   std::int64_t timestamp_after_max_ms = 3600 * 1000;                                // message.timestamp.after.max.ms

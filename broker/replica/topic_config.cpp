@@ -20,6 +20,7 @@ void take(std::string_view key, const std::string& value, TopicSettings& into) {
   if (key == "retention.ms") log.retention_ms = std::max<std::int64_t>(number(), -1);
   if (key == "retention.bytes") log.retention_bytes = std::max<std::int64_t>(number(), -1);
   if (key == "max.message.bytes") log.max_message_bytes = int32();
+  if (key == "max.decompressed.message.bytes") log.max_decompressed_bytes = int32();
   if (key == "message.timestamp.before.max.ms") log.timestamp_before_max_ms = number();
   if (key == "message.timestamp.after.max.ms") log.timestamp_after_max_ms = number();
   if (key == "min.compaction.lag.ms") log.min_compaction_lag_ms = number();

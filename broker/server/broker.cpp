@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "broker/base/config_keys.h"
 #include "broker/base/check.h"
 #include "broker/base/config_text.h"
 #include "broker/base/sample.h"
@@ -41,6 +42,7 @@ log::LogConfig log_config(const BrokerConfig& broker) {
   config.retention_ms = topic.retention_ms;
   config.retention_bytes = topic.retention_bytes;
   config.max_message_bytes = topic.max_message_bytes;
+  config.max_decompressed_bytes = std::stoi(config_keys::in_force(*find_topic_key("max.decompressed.message.bytes"), broker));
   config.log_append_time = topic.log_append_time;
   config.timestamp_before_max_ms = topic.timestamp_before_max_ms;
   config.timestamp_after_max_ms = topic.timestamp_after_max_ms;

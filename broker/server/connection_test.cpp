@@ -142,7 +142,7 @@ env::Task<> ask_version(ServerWorld* world, std::int16_t version, std::int16_t l
   CHECK(response->body.error_code == ErrorCode::unsupported_version);
   REQUIRE(response->body.api_keys.size() == 1);
   CHECK(response->body.api_keys[0].api_key == 18);
-  CHECK(response->body.api_keys[0].max_version == 4);
+  CHECK(response->body.api_keys[0].max_version == 5);
   // The connection goes on: the client asks again at a version both know.
   wire::ApiVersionsRequest named;
   named.client_software_name = named.client_software_version = "1";

@@ -83,6 +83,9 @@ Coordinators::Coordinators(Services& services, replica::ReplicaManager& replicas
 
   coord::share::Wiring of_queues{&services.env, &services.config, &switches, &services.partitions, &log};
   of_queues.image = [&services] { return services.metadata.image(); };
+  of_queues.create_topic = [&services](std::string name, ConfigMap settings, Instant deadline) {
+    return create_topic(&services, std::move(name), std::move(settings), deadline);
+  };
   of_queues.read = [this](wire::ReadShareGroupStateRequest request) { return groups_->read_share_state(std::move(request)); };
   of_queues.write = [this](wire::WriteShareGroupStateRequest request) { return groups_->write_share_state(std::move(request)); };
   shares_ = std::make_unique<coord::share::ShareSessions>(std::move(of_queues));

@@ -94,9 +94,13 @@ class RandomFill {
   template <class T>
   void fill(const char* name, std::vector<T>& member, wire::Versions) {
     member.resize(random_.chance(1, 30) ? 100 : random_.below(4));
+    const int repeated_before = repeated_;
     for (T& element : member) fill(name, element, wire::kAllVersions);
-    // Repeats an element many times, because a response may be much larger than its request.
-    if (!member.empty() && random_.chance(1, 40)) member.resize(1000, T(member.front()));
+    // Repeats an element many times, because a response may be much larger than its request. Nested repetitions
+    // would make a request of many gigabytes.
+    if (member.empty() || !random_.chance(1, 40) || repeated_ > repeated_before) return;
+    member.resize(1000, T(member.front()));
+    ++repeated_;
   }
   template <class T>
   void fill(const char* name, T& member, wire::Versions) {
@@ -146,6 +150,7 @@ class RandomFill {
   Random& random_;
   const std::int16_t version_;
   const bool flexible_;
+  int repeated_ = 0;
 };
 
 }  // namespace ordeal::server::testing

@@ -79,4 +79,16 @@ env::Task<wire::ErrorCode> ensure_internal_topic(Services& services, std::string
   co_return wire::ErrorCode::none;
 }
 
+env::Task<wire::ErrorCode> create_topic(Services* services, std::string name, ConfigMap settings, Instant deadline) {
+  meta::ControllerRequest request;
+  meta::CreateTopicsRequest::Topic& topic = *request.mutable_create_topics()->add_topics();
+  topic.set_name(std::move(name));
+  topic.set_num_partitions(-1);
+  topic.set_replication_factor(-1);
+  for (const auto& [key, value] : settings) set(topic, key, value);
+  const auto response = co_await services->metadata.call_controller(std::move(request), deadline);
+  if (failure_of(response) || response->create_topics().topics_size() != 1) co_return wire::ErrorCode::not_controller;
+  co_return static_cast<wire::ErrorCode>(response->create_topics().topics(0).error_code());
+}
+
 }  // namespace ordeal::server

@@ -18,4 +18,7 @@ bool is_reserved_topic(std::string_view name);
 // many replicas as there are brokers to hold them. COORDINATOR_NOT_AVAILABLE: not by the deadline.
 env::Task<wire::ErrorCode> ensure_internal_topic(Services& services, std::string name, Instant deadline);
 
+// Makes one attempt to create a topic with the default numbers of partitions and replicas.
+env::Task<wire::ErrorCode> create_topic(Services* services, std::string name, ConfigMap settings, Instant deadline);
+
 }  // namespace ordeal::server

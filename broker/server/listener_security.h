@@ -24,7 +24,7 @@ class ListenerSecurity {
   static Status check(env::Env& env, const BrokerConfig& config);
 
   env::Task<Status> load();
-  // Applies changed settings. While this fails, the listener must admit nobody.
+  // Applies changed settings. While this fails, the listener must admit no client.
   env::Task<Status> apply_settings(std::string listener);
   // Applies replaced files to new connections until the gate closes. If one is invalid, its previous content stays in
   // use.

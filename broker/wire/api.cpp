@@ -1,4 +1,4 @@
-// The table of APIs (PROTOCOL facts: Kafka 4.3's ranges), headers and frames.
+// The table of APIs (PROTOCOL facts: Kafka 4.4's ranges), headers and frames.
 #include "broker/wire/api.h"
 
 #include <fmt/format.h>

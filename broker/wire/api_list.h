@@ -1,11 +1,11 @@
 // Lists the supported APIs of Kafka's protocol. Keys, versions, codecs, dispatch and the fuzzer are generated from it.
 //
 // Each row has Kafka's name; our name, which is also the handler's; the key; the first and last advertised version; the
-// first and last readable version; and the first flexible version. The ranges are those of Kafka 4.3.
+// first and last readable version; and the first flexible version. The ranges are those of Kafka 4.4.
 //
 // Produce is advertised from version 0 although 0 to 2 are rejected, because librdkafka before 2.15 looks for 0 to
-// decide whether it may compress (KAFKA-18659). InitProducerId 6 and ApiVersions 5 are readable but not yet stable in
-// Kafka 4.3, so they are not advertised. Neither are ReadShareGroupState and WriteShareGroupState, which only brokers
+// decide whether it may compress (KAFKA-18659). InitProducerId 6 is readable but not yet stable in
+// Kafka 4.4, so it is not advertised. Neither are ReadShareGroupState and WriteShareGroupState, which only brokers
 // may send.
 #pragma once
 
@@ -19,7 +19,7 @@
 #define ORDEAL_ADMIN_APIS(X)                                                       \
   X(Metadata, metadata, 3, 0, 13, 0, 13, 9)                                        \
   X(FindCoordinator, find_coordinator, 10, 0, 6, 0, 6, 3)                          \
-  X(ApiVersions, api_versions, 18, 0, 4, 0, 5, 3)                                  \
+  X(ApiVersions, api_versions, 18, 0, 5, 0, 5, 3)                                  \
   X(CreateTopics, create_topics, 19, 2, 7, 2, 7, 5)                                \
   X(DeleteTopics, delete_topics, 20, 1, 6, 1, 6, 4)                                \
   X(DeleteRecords, delete_records, 21, 0, 2, 0, 2, 2)                              \
@@ -50,8 +50,8 @@
   X(SyncGroup, sync_group, 14, 0, 5, 0, 5, 4)                            \
   X(DescribeGroups, describe_groups, 15, 0, 6, 0, 6, 5)                  \
   X(ListGroups, list_groups, 16, 0, 5, 0, 5, 3)                          \
-  X(TxnOffsetCommit, txn_offset_commit, 28, 0, 5, 0, 5, 3)               \
-  X(DeleteGroups, delete_groups, 42, 0, 2, 0, 2, 2)                      \
+  X(TxnOffsetCommit, txn_offset_commit, 28, 0, 6, 0, 6, 3)               \
+  X(DeleteGroups, delete_groups, 42, 0, 3, 0, 3, 2)                      \
   X(OffsetDelete, offset_delete, 47, 0, 0, 0, 0, kNeverFlexible)         \
   X(ConsumerGroupHeartbeat, consumer_group_heartbeat, 68, 0, 1, 0, 1, 0) \
   X(ConsumerGroupDescribe, consumer_group_describe, 69, 0, 1, 0, 1, 0)

@@ -202,6 +202,7 @@ Result<bool> RecordReader::next(Record& record) {
   if (fields.remaining() != 0) fields.fail("bytes are left over");
   if (const char* why = fields.failure()) return fail(Errc::corrupt, fmt::format("record at byte {}: {}", position_, why));
   record.offset = base_offset_ + offset_delta;
+  record.body_size = body.size();
   // Unsigned on purpose: the delta is the sender's claim, and a wild one must not be undefined behaviour.
   record.timestamp = append_time_ ? *append_time_
                                   : static_cast<WallMs>(static_cast<std::uint64_t>(base_timestamp_) +

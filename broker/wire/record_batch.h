@@ -122,6 +122,7 @@ struct Record {
   std::optional<ByteView> key;
   std::optional<ByteView> value;
   std::vector<RecordHeader> headers;
+  std::size_t body_size = 0;  // as encoded, without the length field
 };
 
 // The records of one batch, in order. Keeps the decompressed bytes; must outlive the Records it fills.

@@ -12,7 +12,10 @@ class ReplicaTable {
   Status add(const wire::BatchView& batch) {
     auto reader = wire::RecordReader::open(batch);
     if (!reader) return fail(reader.error());
-    for (wire::Record record; reader->next(record).value_or(false);) {
+    for (wire::Record record;;) {
+      const Result<bool> more = reader->next(record);
+      if (!more) return fail(more.error());
+      if (!*more) break;
       if (batch.is_control()) {
         const auto marker = wire::parse_control_record(record);
         end_transaction(batch.producer_id(), marker && marker->type == std::to_underlying(wire::ControlType::commit));

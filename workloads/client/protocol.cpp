@@ -56,7 +56,7 @@ Speaks native_speaks() {
       Row{wire::ApiKey::offset_fetch, 7},
       Row{wire::ApiKey::add_partitions_to_txn, 3},
       Row{wire::ApiKey::add_offsets_to_txn, 3},
-      Row{wire::ApiKey::txn_offset_commit, kAll},
+      Row{wire::ApiKey::txn_offset_commit, 5},
       Row{wire::ApiKey::end_txn, 5},
   };
   Speaks speaks;

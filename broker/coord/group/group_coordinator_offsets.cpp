@@ -19,24 +19,20 @@ Response refused(const Topics& topics, wire::ErrorCode error) {
   for (const auto& topic : topics) {
     auto& result = response.topics.emplace_back();
     result.name = topic.name;
-    if constexpr (requires { topic.topic_id; }) result.topic_id = topic.topic_id;
+    result.topic_id = topic.topic_id;
     for (const auto& partition : topic.partitions) result.partitions.push_back({partition.partition_index, error});
   }
   return response;
 }
 
-// Not every request names topics by id as well.
-template <class Topic>
-Uuid id_of(const Topic& topic) {
-  if constexpr (requires { topic.topic_id; }) {
-    return topic.topic_id;
-  } else {
-    return {};
+// Completes the name or the id of each topic. It stays empty if the topic does not exist.
+template <class Topics>
+void resolve_topics(Topics& topics, const meta::ImagePtr& image, bool by_id) {
+  for (auto& topic : topics) {
+    const meta::TopicPtr known = !image ? nullptr : by_id ? image->topic(topic.topic_id) : image->topic(topic.name);
+    if (by_id) topic.name = known ? known->name : "";
+    if (!by_id) topic.topic_id = known ? known->id : Uuid();
   }
-}
-template <class Topic>
-void set_id(Topic& topic, const Uuid& id) {
-  if constexpr (requires { topic.topic_id; }) topic.topic_id = id;
 }
 
 // Takes the partitions that do not exist out of the request; what is to be said of them. Topics without a name had an
@@ -53,7 +49,7 @@ Response take_missing(Topics& topics, const meta::ImagePtr& image, bool by_id = 
     if (!gone.empty()) {
       auto& result = missing.topics.emplace_back();
       result.name = topic.name;
-      set_id(result, id_of(topic));
+      if constexpr (requires { result.topic_id; }) result.topic_id = topic.topic_id;
       for (const auto& partition : gone) result.partitions.push_back({partition.partition_index, error});
     }
     topic.partitions.erase(gone.begin(), gone.end());
@@ -83,11 +79,7 @@ env::Task<wire::OffsetCommitResponse> GroupCoordinator::commit(wire::OffsetCommi
                                                                std::int16_t version) {
   const bool by_id = version >= kTopicsById;
   const meta::ImagePtr image = known_image();
-  for (auto& topic : request.topics) {
-    const meta::TopicPtr known = !image ? nullptr : by_id ? image->topic(topic.topic_id) : image->topic(topic.name);
-    if (by_id) topic.name = known ? known->name : "";
-    if (!by_id) topic.topic_id = known ? known->id : Uuid();
-  }
+  resolve_topics(request.topics, image, by_id);
   if (!image) co_return refused<wire::OffsetCommitResponse>(request.topics, Code::coordinator_not_available);
   auto missing = take_missing<wire::OffsetCommitResponse>(request.topics, image, by_id);
   if (request.topics.empty()) co_return missing;
@@ -117,7 +109,9 @@ env::Task<wire::TxnOffsetCommitResponse> GroupCoordinator::commit_in_transaction
   const meta::ImagePtr image = known_image();
   if (request.group_id.empty()) co_return refused<Response>(all, Code::invalid_group_id);
   if (shard < 0 || !image) co_return refused<Response>(all, Code::not_coordinator);
-  auto missing = take_missing<Response>(request.topics, image);
+  const bool by_id = version >= 6;
+  resolve_topics(request.topics, image, by_id);
+  auto missing = take_missing<Response>(request.topics, image, by_id);
   const auto known = request.topics;
   Response response;
   if (!known.empty()) {
@@ -135,9 +129,9 @@ env::Task<wire::TxnOffsetCommitResponse> GroupCoordinator::commit_in_transaction
       response = refused<Response>(known, verdict.error);
     } else {
       const std::string group_id = request.group_id;
-      Runtime::Decide decide = [request = std::move(request), guard = verdict.guard](Shard& state, Token token,
+      Runtime::Decide decide = [request = std::move(request), guard = verdict.guard, version](Shard& state, Token token,
                                                                                      const Now& now) {
-        Effects effects = static_cast<GroupShard&>(state).commit(request, token, now);
+        Effects effects = static_cast<GroupShard&>(state).commit(request, token, now, version);
         effects.batch.guard = guard;
         return effects;
       };

@@ -76,7 +76,7 @@ class GroupShard final : public Shard {
 
   // ---- Offsets (shard_offsets.cpp). Topics come with their names, ids where they are known.
   Effects commit(const wire::OffsetCommitRequest& request, Token token, const Now& now, std::int16_t version);
-  Effects commit(const wire::TxnOffsetCommitRequest& request, Token token, const Now& now);
+  Effects commit(const wire::TxnOffsetCommitRequest& request, Token token, const Now& now, std::int16_t version = 5);
   // Asks by name; with an id offsets of an earlier topic of that name are none. With `require_stable`, offsets that an
   // open transaction may change are UNSTABLE_OFFSET_COMMIT.
   wire::OffsetFetchResponse::OffsetFetchResponseGroup fetch(

@@ -113,11 +113,7 @@ Response GroupShard::take_offsets(Effects& out, const Request& request, Code ref
   for (const auto& topic : request.topics) {
     auto& topic_result = response.topics.emplace_back();
     topic_result.name = topic.name;
-    Uuid topic_id;
-    if constexpr (requires { topic.topic_id; }) {
-      topic_id = topic.topic_id;
-      topic_result.topic_id = topic.topic_id;
-    }
+    topic_result.topic_id = topic.topic_id;
     for (const auto& partition : topic.partitions) {
       auto& result = topic_result.partitions.emplace_back();
       result.partition_index = partition.partition_index;
@@ -129,7 +125,7 @@ Response GroupShard::take_offsets(Effects& out, const Request& request, Code ref
         continue;
       }
       OffsetValue value{
-          partition.committed_offset, partition.committed_leader_epoch, metadata, now.wall, expires, topic_id};
+          partition.committed_offset, partition.committed_leader_epoch, metadata, now.wall, expires, topic.topic_id};
       out.batch.records.push_back(
           offset_record({request.group_id, topic.name, partition.partition_index}, std::move(value)));
     }
@@ -157,10 +153,17 @@ Effects GroupShard::commit(const wire::OffsetCommitRequest& request, Token token
   return out;
 }
 
-Effects GroupShard::commit(const wire::TxnOffsetCommitRequest& request, Token token, const Now& now) {
+Effects GroupShard::commit(const wire::TxnOffsetCommitRequest& request, Token token, const Now& now,
+                           std::int16_t version) {
+  constexpr std::int16_t kKnowsMemberEpochs = 6;  // KIP-1319
   Effects out;
-  const Code refusal = check_commit(request, request.generation_id, true);
-  if (refusal == Code::none) assert_may_commit(find(request.group_id), request.member_id, request.generation_id);
+  const Group* group = find(request.group_id);
+  Code refusal = check_commit(request, request.generation_id, true);
+  if (refusal == Code::illegal_generation && version >= kKnowsMemberEpochs) {
+    if (group == nullptr) refusal = Code::group_id_not_found;
+    else if (const ConsumerMember* member = group->consumer.member(request.member_id)) refusal = in_another_epoch(*member);
+  }
+  if (refusal == Code::none) assert_may_commit(group, request.member_id, request.generation_id);
   out.batch.producer_id = request.producer_id;
   out.batch.producer_epoch = request.producer_epoch;
   auto response = take_offsets<wire::TxnOffsetCommitResponse>(out, request, refusal, std::nullopt, now);

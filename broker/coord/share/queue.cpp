@@ -7,6 +7,7 @@
 
 #include "broker/base/mark.h"
 #include "broker/coord/placement.h"
+#include "broker/coord/share/dead_letters.h"
 #include "broker/wire/messages/offsets.h"
 
 namespace ordeal::coord::share {
@@ -32,6 +33,7 @@ Queue::Queue(const Wiring& wiring, std::string group_id)
     : wiring_(&wiring),
       group_id_(std::move(group_id)),
       offers_(std::make_shared<env::Signal>(wiring.env->scheduler)),
+      dead_letters_(std::make_shared<DeadLetterWriter>(wiring, group_id_)),
       work_(wiring.env->scheduler),
       written_(wiring.env->scheduler) {
   follow(*wiring.image());
@@ -125,6 +127,7 @@ void Queue::stop() {
   stopped_ = true;
   for (const auto& [key, led] : std::map(led_)) drop(led, ErrorCode::not_leader_or_follower);
   if (link_) link_->close();
+  dead_letters_->close();
   changed(true);
 }
 
@@ -231,17 +234,30 @@ env::Task<bool> Queue::begin(LedPtr led, wire::ReadShareGroupStateResponse::Part
   co_return true;
 }
 
+// Writes the letters that exist at the time of the call.
+env::Task<bool> Queue::write_dead_letters(LedPtr led, SharePartition* queue) {
+  const std::vector letters = queue->dead_letters();
+  for (std::span rest(letters); !rest.empty();) {
+    if (led->dropped != ErrorCode::none) co_return false;
+    const std::size_t count = co_await dead_letters_->write(led, rest, config_);
+    if (count == 0) co_return false;
+    queue->on_dead_letters_written(count);
+    rest = rest.subspan(count);
+  }
+  co_return true;
+}
+
 env::Task<bool> Queue::write_states() {
   struct Write {
     LedPtr led;
     SharePartition* queue;
-    std::uint64_t version;
+    std::uint64_t version = 0;
     Offset start = 0;
   };
   std::vector<Write> due;
   for (const auto& [key, led] : led_) {
     std::optional<SharePartition>& queue = led->queue;
-    if (queue && queue->version() > queue->persisted_version()) due.push_back({led, &*queue, queue->version()});
+    if (queue && queue->version() > queue->persisted_version()) due.push_back({led, &*queue});
   }
   if (due.empty()) co_return true;
   std::ranges::stable_sort(due, {}, [](const Write& write) { return write.led->written_in; });
@@ -249,6 +265,7 @@ env::Task<bool> Queue::write_states() {
   wire::WriteShareGroupStateRequest request{group_id_};
   std::map<PartitionKey, Write> open;
   std::size_t batches = 0;
+  bool postponed = false;
   for (Write& write : due) {
     if (batches >= kBatchesAtOnce) {
       work_due_ = true;
@@ -256,6 +273,11 @@ env::Task<bool> Queue::write_states() {
     }
     LedPartition& led = *write.led;
     SharePartition::State state = write.queue->state();
+    write.version = write.queue->version();
+    if (!co_await write_dead_letters(write.led, write.queue)) {
+      postponed = true;
+      continue;
+    }
     batches += kBatchesOfAState + state.batches.size();
     write.start = state.start;
     led.written_in = writes_;
@@ -263,6 +285,7 @@ env::Task<bool> Queue::write_states() {
         .push_back({led.key.second, led.state_epoch, led.epoch, state.start, -1, std::move(state.batches)});
     open.emplace(led.key, write);
   }
+  if (open.empty()) co_return false;
   const wire::WriteShareGroupStateResponse response = co_await call_coordinator(std::move(request));
   for (const auto& topic : response.results) {
     for (const auto& result : topic.partitions) {
@@ -275,7 +298,7 @@ env::Task<bool> Queue::write_states() {
   }
   written_.notify_all();
   offers_->notify_all();
-  const bool all_completed = open.empty();
+  const bool all_completed = open.empty() && !postponed;
   co_return all_completed;
 }
 

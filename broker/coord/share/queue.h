@@ -24,6 +24,7 @@ struct Wiring {
   replica::Partitions* partitions = nullptr;
   replica::LocalLog* log = nullptr;
   std::function<meta::ImagePtr()> image;
+  std::function<env::Task<wire::ErrorCode>(std::string name, ConfigMap settings, Instant deadline)> create_topic;
   // This broker's own coordinator.
   std::function<env::Task<wire::ReadShareGroupStateResponse>(wire::ReadShareGroupStateRequest)> read;
   std::function<env::Task<wire::WriteShareGroupStateResponse>(wire::WriteShareGroupStateRequest)> write;
@@ -46,6 +47,8 @@ struct LedPartition {
   std::uint64_t written_in = 0;                     // the last write request; the oldest go first
 };
 using LedPtr = std::shared_ptr<LedPartition>;
+
+class DeadLetterWriter;
 
 class Queue {
  public:
@@ -78,6 +81,7 @@ class Queue {
   env::Task<bool> read_states();
   env::Task<bool> begin(LedPtr led, wire::ReadShareGroupStateResponse::Partition read);
   env::Task<bool> write_states();
+  env::Task<bool> write_dead_letters(LedPtr led, SharePartition* queue);
   template <class Request>
   env::Task<typename Request::Response> call_coordinator(Request request);
 
@@ -86,6 +90,7 @@ class Queue {
   ShareGroupConfig config_;
   std::map<PartitionKey, LedPtr> led_;
   std::shared_ptr<env::Signal> offers_;
+  std::shared_ptr<DeadLetterWriter> dead_letters_;
   env::Signal work_;
   env::Signal written_;
   std::optional<txn::BrokerLink> link_;

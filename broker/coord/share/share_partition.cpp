@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "broker/base/check.h"
 #include "broker/base/invariant.h"
 #include "broker/base/mark.h"
 
@@ -68,7 +69,7 @@ SharePartition::Runs::iterator SharePartition::split(Offset first) {
 }
 
 template <class Change>
-void SharePartition::change(Offset first, Offset last, const Change& to) {
+void SharePartition::change(Offset first, Offset last, const Change& to, AcknowledgeType cause) {
   first = std::max(first, start_);
   last = std::min(last, end_ - 1);
   if (first > last) return;
@@ -79,6 +80,11 @@ void SharePartition::change(Offset first, Offset last, const Change& to) {
     const std::uint64_t version = version_;
     to(each->second.status);
     assert_transition(before, each->second, version);
+    const bool given_up =
+        before.state == DeliveryState::acquired && each->second.status.state == DeliveryState::archived;
+    if (!given_up || cause == AcknowledgeType::gap || config_->dead_letter_topic.empty()) continue;
+    for (Offset offset = each->first; offset <= each->second.last; ++offset)
+      dead_letters_.push_back({offset, before.deliveries, cause == AcknowledgeType::reject});
   }
   if (run != runs_.begin()) --run;
   for (auto next = std::next(run); next != runs_.end() && next->first <= last + 1; next = std::next(run)) {
@@ -254,11 +260,12 @@ ErrorCode SharePartition::acknowledge(Holder holder, std::span<const wire::Ackno
     for (auto type = types.begin(); type != types.end();) {
       const auto other = std::find_if(type, types.end(), [&](AcknowledgeType next) { return next != *type; });
       const Offset last = other == types.end() ? batch.last_offset : batch.first_offset + (other - types.begin()) - 1;
-      change(batch.first_offset + (type - types.begin()), last, [&](RecordStatus& status) {
+      const auto settle = [&](RecordStatus& status) {
         ORDEAL_INVARIANT("SingleHolder", status.state == DeliveryState::acquired && status.holder == holder,
                          "a member acknowledges offset {} without its lock", last);
         apply(status, *type, now);
-      });
+      };
+      change(batch.first_offset + (type - types.begin()), last, settle, *type);
       type = other;
     }
   }
@@ -334,6 +341,11 @@ SharePartition::State SharePartition::state() const {
     if (batch.delivery_state != DeliveryState::available || batch.delivery_count > 0) state.batches.push_back(batch);
   }
   return state;
+}
+
+void SharePartition::on_dead_letters_written(std::size_t count) {
+  ORDEAL_CHECK(count <= dead_letters_.size());
+  dead_letters_.erase(dead_letters_.begin(), dead_letters_.begin() + static_cast<std::ptrdiff_t>(count));
 }
 
 void SharePartition::on_persisted(std::uint64_t version, Offset start) {

@@ -43,6 +43,12 @@ class SharePartition {
     Offset start = 0;
     std::vector<wire::ShareStateBatch> batches;
   };
+  struct DeadLetter {  // an archived record that is yet to be written to the group's dead-letter topic
+    Offset offset = 0;
+    std::int16_t deliveries = 0;
+    bool rejected = false;  // otherwise it reached the delivery limit
+    bool operator==(const DeadLetter&) const = default;
+  };
 
   // `config` may change between calls. It and `switches` must outlive this object. `chosen` means that the coordinator
   // does not know the start offset yet.
@@ -65,6 +71,9 @@ class SharePartition {
   [[nodiscard]] std::uint64_t persisted_version() const { return persisted_version_; }
   [[nodiscard]] State state() const;
   void on_persisted(std::uint64_t version, Offset start);  // `start` is that of state() at `version`
+  // These must be written before the current state() is persisted.
+  [[nodiscard]] const std::vector<DeadLetter>& dead_letters() const { return dead_letters_; }
+  void on_dead_letters_written(std::size_t count);
 
  private:
   struct RecordStatus {
@@ -85,7 +94,8 @@ class SharePartition {
   void extend(Offset last, const RecordStatus& status);
   Runs::iterator split(Offset first);
   template <class Change>
-  void change(Offset first, Offset last, const Change& to);
+  void change(Offset first, Offset last, const Change& to,
+              wire::AcknowledgeType cause = wire::AcknowledgeType::release);
   void archive_available(Offset first, Offset last);
   void take(Offset first, Offset last, Taking& taking);
   void lock(RecordStatus& status, Holder holder, Instant now);
@@ -100,6 +110,7 @@ class SharePartition {
   const ShareGroupConfig* config_;
   const mutation::Switches* switches_;
   Runs runs_;
+  std::vector<DeadLetter> dead_letters_;
   Offset start_;
   Offset end_;
   Offset persisted_start_;

@@ -39,6 +39,23 @@ struct QueueWorld {
   SharePartition queue;
 };
 
+TEST_CASE("rejected records and those at the delivery limit become dead letters") {
+  using Letters = std::vector<SharePartition::DeadLetter>;
+  QueueWorld world;
+  world.config.dead_letter_topic = "dlq.g";
+  world.config.delivery_limit = 2;
+  world.fetch(kAnn);
+  CHECK(world.acknowledge(kAnn, 0, 5, {accept, reject, gap, release, release, release}) == ErrorCode::none);
+  CHECK(world.queue.dead_letters() == Letters{{1, 1, true}});
+  CHECK(world.fetch(kBob, 2, true) == Ranges{{3, 4, 2}});
+  CHECK(world.fetch(kAnn, 1, true) == Ranges{{5, 5, 2}});
+  CHECK(world.acknowledge(kBob, 3, 3, {release}) == ErrorCode::none);
+  world.queue.release_all(kBob);
+  world.queue.expire(world.now + 10s);
+  world.queue.on_dead_letters_written(1);
+  CHECK(world.queue.dead_letters() == Letters{{3, 2, false}, {4, 2, false}, {5, 2, false}});
+}
+
 TEST_CASE("only released records are redelivered, with a higher delivery count") {
   QueueWorld world;
   CHECK(world.fetch(kAnn) == Ranges{{0, 9, 1}});

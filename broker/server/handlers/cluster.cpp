@@ -29,15 +29,16 @@ bool valid_software_word(std::string_view word) {
 wire::ApiVersionsResponse api_versions(const Services& services, const Call& call,
                                        const wire::ApiVersionsRequest& request) {
   wire::ApiVersionsResponse response;
-  if (call.version >= 3 &&
-      !(valid_software_word(request.client_software_name) && valid_software_word(request.client_software_version))) {
+  const bool named = valid_software_word(request.client_software_name) && valid_software_word(request.client_software_version);
+  if ((call.version >= 3 && !named) || request.cluster_id.has_value() != (request.node_id != -1)) {
     response.error_code = ErrorCode::invalid_request;
     return response;
   }
   // A client that meant another cluster or another node of it must look for its broker again (KIP-1242).
-  const bool elsewhere = (request.cluster_id && *request.cluster_id != services.config.cluster_id) ||
-                         (request.node_id >= 0 && request.node_id != services.config.node_id);
-  if (elsewhere) response.error_code = ErrorCode::rebootstrap_required;
+  if (request.cluster_id && (*request.cluster_id != services.config.cluster_id || request.node_id != services.config.node_id)) {
+    response.error_code = ErrorCode::rebootstrap_required;
+    return response;
+  }
   for (const wire::ApiVersionRange& api : wire::all_apis()) {
     if (api.advertised.to >= api.advertised.from) response.api_keys.push_back(advertised(api));
   }

@@ -24,7 +24,7 @@ struct Feature {
   std::int16_t level;
 };
 
-// The features of Kafka 4.3 that this broker supports. Kafka finalizes their levels in records; here they are fixed at
+// The features of Kafka 4.4 that this broker supports. Kafka finalizes their levels in records; here they are fixed at
 // start-up, so that a trial begins at the level of transaction.version (KIP-890) that it tests.
 std::array<Feature, 6> features_of(const BrokerConfig& config) {
   const auto transactions =
@@ -33,8 +33,8 @@ std::array<Feature, 6> features_of(const BrokerConfig& config) {
            {"eligible.leader.replicas.version", 0, 1, 1},
            {"group.version", 0, 1, 1},
            {"kraft.version", 0, 1, 1},
-           {"metadata.version", 7, 30, 30},
-           {"share.version", 0, 1, 1}}};
+           {"metadata.version", 7, 32, 32},
+           {"share.version", 0, 2, 2}}};
 }
 
 // Returns the error message, or nullopt if the feature already has that level.

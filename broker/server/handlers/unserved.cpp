@@ -46,7 +46,11 @@ constexpr std::array kUnserved = {
     UnservedApi{87, "ReadShareGroupStateSummary", versions(0, 0), 0, "s[u[44]]", "[1:$0[1:$0em448]]"},
     UnservedApi{87, "ReadShareGroupStateSummary", versions(1, 1), 0, "s[u[44]]", "[1:$0[1:$0em4484]]"},
     UnservedApi{88, "StreamsGroupHeartbeat", versions(0, 0), 0, "", "tems4444NNNN4N"},
+    UnservedApi{88, "StreamsGroupHeartbeat", versions(1, 1), 0, "", "tems444-NNNN14N"},
     UnservedApi{89, "StreamsGroupDescribe", versions(0, 0), 0, "(s)", "t[0:em$0s44xao]"},
+    UnservedApi{89, "StreamsGroupDescribe", versions(1, 1), 0, "(s)", "t[0:em$0s44xaox1n]"},
+    UnservedApi{93, "StreamsGroupTopologyDescriptionUpdate", versions(0, 0), 0, "", "tem"},
+    UnservedApi{94, "UnregisterController", versions(0, 0), 0, "", "tem"},
 };
 
 // A field of a request, or an element of an array.

@@ -1,4 +1,4 @@
-// Rejects requests for APIs that Apache Kafka 4.3 supports and this broker does not. Each gets an error in its own
+// Rejects requests for APIs that Apache Kafka 4.4 supports and this broker does not. Each gets an error in its own
 // response format, so that the client sees the reason instead of a closed connection.
 #pragma once
 

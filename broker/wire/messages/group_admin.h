@@ -144,10 +144,12 @@ struct DeleteGroupsResponse {
   struct DeletableGroupResult {
     std::string group_id;
     ErrorCode error_code = ErrorCode::none;
+    std::optional<std::string> error_message;
     template <class V>
     void visit(V& v) {
       v("group_id", group_id);
       v("error_code", error_code);
+      v("error_message", error_message, since(3));
     }
   };
 

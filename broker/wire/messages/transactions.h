@@ -204,9 +204,11 @@ struct TxnOffsetCommitRequest {
   struct TxnOffsetCommitRequestTopic {
     std::string name;
     std::vector<TxnOffsetCommitRequestPartition> partitions;
+    Uuid topic_id;
     template <class V>
     void visit(V& v) {
-      v("name", name);
+      v("name", name, versions(0, 5));
+      v("topic_id", topic_id, since(6));
       v("partitions", partitions);
     }
   };
@@ -248,9 +250,11 @@ struct TxnOffsetCommitResponse {
   struct TxnOffsetCommitResponseTopic {
     std::string name;
     std::vector<TxnOffsetCommitResponsePartition> partitions;
+    Uuid topic_id;
     template <class V>
     void visit(V& v) {
-      v("name", name);
+      v("name", name, versions(0, 5));
+      v("topic_id", topic_id, since(6));
       v("partitions", partitions);
     }
   };

@@ -54,7 +54,7 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
         terminal.lines(schema.shown(schema.find(arguments.fields)).split("\n"))
         return PASS
     if arguments.describe:
-        jar = next(j for j in kafka_files.from_maven(stored.SCHEMA_VERSION, terminal).jars if j.name.startswith("kafka-clients"))
+        jar = next(j for j in kafka_files.from_maven(stored.KAFKA_VERSION, terminal).jars if j.name.startswith("kafka-clients"))
         terminal.line(f"{count(describe.write(jar), 'message')} described in {paths.shown(schema.FILE)}")
         return PASS
     if arguments.document:

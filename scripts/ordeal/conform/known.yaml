@@ -4,88 +4,49 @@
 
 "Not supported: delegation tokens":
   - in: &apis
-      generated/ApiVersions/plain@0-4 generated/ApiVersions/more@0-4 generated/ApiVersions/cut@0-2
-      generated/ApiVersions/tagged@3-4
-      generated/ApiVersions/ClientSoftwareName=long@3-4
-      generated/ApiVersions/ClientSoftwareName=unknown@3-4
-      generated/ApiVersions/ClientSoftwareVersion=long@3-4
-      generated/ApiVersions/ClientSoftwareVersion=unknown@3-4
+      generated/ApiVersions/plain@0-5 generated/ApiVersions/more@0-5 generated/ApiVersions/cut@0-2
+      generated/ApiVersions/tagged@3-5
+      generated/ApiVersions/ClientSoftwareName=long@3,5
+      generated/ApiVersions/ClientSoftwareName=unknown@3,5
+      generated/ApiVersions/ClientSoftwareVersion=long@3,5
+      generated/ApiVersions/ClientSoftwareVersion=unknown@3,5
+      generated/ApiVersions/NodeId=-1@5
     at: 1.ApiKeys[38]; 1.ApiKeys[39]; 1.ApiKeys[40]; 1.ApiKeys[41]
 
 "Not supported: streams groups (KIP-1071)":
   - in: *apis
-    at: 1.ApiKeys[88]; 1.ApiKeys[89]
+    at: 1.ApiKeys[88]; 1.ApiKeys[89]; 1.ApiKeys[93]
   - in: &levels
-      generated/ApiVersions/plain@3-4
-      generated/ApiVersions/tagged@3-4
-      generated/ApiVersions/more@3-4
-      generated/ApiVersions/ClientSoftwareName=long@3-4
-      generated/ApiVersions/ClientSoftwareName=unknown@3-4
-      generated/ApiVersions/ClientSoftwareVersion=long@3-4
-      generated/ApiVersions/ClientSoftwareVersion=unknown@3-4
+      generated/ApiVersions/plain@3-5
+      generated/ApiVersions/tagged@3-5
+      generated/ApiVersions/more@3-5
+      generated/ApiVersions/ClientSoftwareName=long@3,5
+      generated/ApiVersions/ClientSoftwareName=unknown@3,5
+      generated/ApiVersions/ClientSoftwareVersion=long@3,5
+      generated/ApiVersions/ClientSoftwareVersion=unknown@3,5
+      generated/ApiVersions/NodeId=-1@5
     at: 1.FinalizedFeatures[streams.version]
   - in: &ranges
-      generated/ApiVersions/plain@4
-      generated/ApiVersions/tagged@4
-      generated/ApiVersions/more@4
-      generated/ApiVersions/ClientSoftwareName=long@4
-      generated/ApiVersions/ClientSoftwareName=unknown@4
-      generated/ApiVersions/ClientSoftwareVersion=long@4
-      generated/ApiVersions/ClientSoftwareVersion=unknown@4
+      generated/ApiVersions/plain@4-5
+      generated/ApiVersions/tagged@4-5
+      generated/ApiVersions/more@4-5
+      generated/ApiVersions/ClientSoftwareName=long@5
+      generated/ApiVersions/ClientSoftwareName=unknown@5
+      generated/ApiVersions/ClientSoftwareVersion=long@5
+      generated/ApiVersions/ClientSoftwareVersion=unknown@5
+      generated/ApiVersions/NodeId=-1@5
     at: 1.SupportedFeatures[streams.version]
 
 "Not supported: the share coordinator APIs; the group coordinator stores the state of a share group":
   - in: *apis
     at: 1.ApiKeys[83]; 1.ApiKeys[84]; 1.ApiKeys[85]; 1.ApiKeys[86]; 1.ApiKeys[87]
 
-"Not supported: what Kafka 4.4 added, namely ApiVersions v5, TxnOffsetCommit v6, DeleteGroups v3, StreamsGroupTopologyDescriptionUpdate, UnregisterController, `share.version` 2 and `metadata.version` 31 to 33":
+"Not supported: UnregisterController and `metadata.version` 33, which adds it; controllers have no registration apart from the voter set":
   - in: *apis
-    at: 1.ApiKeys[18].MaxVersion; 1.ApiKeys[28].MaxVersion; 1.ApiKeys[42].MaxVersion; 1.ApiKeys[93]; 1.ApiKeys[94]
-  - in: protocol/versions-of-the-future@4
-    at: 1.ApiKeys[18].MaxVersion
+    at: 1.ApiKeys[94]
   - in: *levels
     at: 1.SupportedFeatures[metadata.version].MaxVersion;
-      1.FinalizedFeatures[metadata.version].MinVersionLevel; 1.FinalizedFeatures[metadata.version].MaxVersionLevel;
-      1.FinalizedFeatures[share.version].MinVersionLevel; 1.FinalizedFeatures[share.version].MaxVersionLevel
-  - in: *ranges
-    at: 1.SupportedFeatures[share.version].MaxVersion
-
-"Not supported: the topic settings of Kafka 4.4 (`errors.deadletterqueue.group.enable`, `max.decompressed.message.bytes`, `remote.copy.lag.*`)":
-  - in: settings/every-topic-key@1-4 generated/DescribeConfigs/Resources.ConfigurationKeys=empty@1,4
-    at: 2.Results[$me].Configs[errors.deadletterqueue.group.enable]; 2.Results[$me].Configs[max.decompressed.message.bytes];
-      2.Results[$me].Configs[remote.copy.lag.bytes]; 2.Results[$me].Configs[remote.copy.lag.ms]
-  - in: topics/create-only-to-see@5-7 topics/create-twice@5-7 topics/create-with-defaults@5-7
-      access/CreateTopics/admin@7 access/CreateTopics/no_groups@7 access/CreateTopics/prefixed@7
-      generated/CreateTopics/plain@5-7 generated/CreateTopics/more@5-7 generated/CreateTopics/tagged@5-7
-      generated/CreateTopics/Topics.Assignments=empty@7 generated/CreateTopics/Topics.Configs.Name=segment.bytes@7
-      generated/CreateTopics/Topics.Configs=empty@7 generated/CreateTopics/Topics.Configs=twice@7
-      generated/CreateTopics/Topics.NumPartitions=-1@7 generated/CreateTopics/Topics.NumPartitions=1@7
-      generated/CreateTopics/Topics.ReplicationFactor=-1@7 generated/CreateTopics/validateOnly=true@7
-    at: 1.Topics[$me].Configs[errors.deadletterqueue.group.enable]; 1.Topics[$me].Configs[max.decompressed.message.bytes];
-      1.Topics[$me].Configs[remote.copy.lag.bytes]; 1.Topics[$me].Configs[remote.copy.lag.ms]
-  - in: generated/CreateTopics/Topics.Name=unknown@7
-    at: 1.Topics[nobody-$me].Configs[errors.deadletterqueue.group.enable]; 1.Topics[nobody-$me].Configs[max.decompressed.message.bytes];
-      1.Topics[nobody-$me].Configs[remote.copy.lag.bytes]; 1.Topics[nobody-$me].Configs[remote.copy.lag.ms]
-  - in: topics/create-with-assignments@5,7
-    at: 1.Topics[$me-a].Configs[errors.deadletterqueue.group.enable]; 1.Topics[$me-a].Configs[max.decompressed.message.bytes];
-      1.Topics[$me-a].Configs[remote.copy.lag.bytes]; 1.Topics[$me-a].Configs[remote.copy.lag.ms]
-  - in: topics/create-with-loose-settings@7
-    at: 1.Topics[$me-a].Configs[errors.deadletterqueue.group.enable]; 1.Topics[$me-a].Configs[max.decompressed.message.bytes];
-      1.Topics[$me-a].Configs[remote.copy.lag.bytes]; 1.Topics[$me-a].Configs[remote.copy.lag.ms];
-      1.Topics[$me-b].Configs[errors.deadletterqueue.group.enable]; 1.Topics[$me-b].Configs[max.decompressed.message.bytes];
-      1.Topics[$me-b].Configs[remote.copy.lag.bytes]; 1.Topics[$me-b].Configs[remote.copy.lag.ms];
-      1.Topics[$me-c].Configs[errors.deadletterqueue.group.enable]; 1.Topics[$me-c].Configs[max.decompressed.message.bytes];
-      1.Topics[$me-c].Configs[remote.copy.lag.bytes]; 1.Topics[$me-c].Configs[remote.copy.lag.ms];
-      1.Topics[$me-d].Configs[errors.deadletterqueue.group.enable]; 1.Topics[$me-d].Configs[max.decompressed.message.bytes];
-      1.Topics[$me-d].Configs[remote.copy.lag.bytes]; 1.Topics[$me-d].Configs[remote.copy.lag.ms];
-      1.Topics[$me-e].Configs[errors.deadletterqueue.group.enable]; 1.Topics[$me-e].Configs[max.decompressed.message.bytes];
-      1.Topics[$me-e].Configs[remote.copy.lag.bytes]; 1.Topics[$me-e].Configs[remote.copy.lag.ms]
-  - in: topics/create-the-metadata-topic@7
-    at: 1.Topics[$me].Configs[errors.deadletterqueue.group.enable]; 1.Topics[$me].Configs[max.decompressed.message.bytes];
-      1.Topics[$me].Configs[remote.copy.lag.bytes]; 1.Topics[$me].Configs[remote.copy.lag.ms]
-  - in: topics/delete-and-make-again@1-6
-    at: 4.Topics[$me].Configs[errors.deadletterqueue.group.enable]; 4.Topics[$me].Configs[max.decompressed.message.bytes];
-      4.Topics[$me].Configs[remote.copy.lag.bytes]; 4.Topics[$me].Configs[remote.copy.lag.ms]
+      1.FinalizedFeatures[metadata.version].MinVersionLevel; 1.FinalizedFeatures[metadata.version].MaxVersionLevel
 
 "When the last member leaves a consumer group, its assignment epoch stays, as in Kafka 4.3; Kafka 4.4 raises it to the group epoch":
   - in: consumers/a-member-joins-and-leaves@0-1

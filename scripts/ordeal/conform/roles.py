@@ -111,6 +111,8 @@ class Roles:
         return self._renamed(value)
 
     def _renamed(self, value: Any) -> Any:
+        if isinstance(value, list):
+            return [self._renamed(one) for one in value]
         if isinstance(value, str):
             for name, here in self._names.items():
                 value = value.replace(name, here)
@@ -130,7 +132,7 @@ class Roles:
     def _batch(self, batch: dict[str, Any], api: str, final: bool) -> dict[str, Any]:
         found = {name: self._one(None, name, value, api, final) for name, value in batch.items() if name != "Records"}
         if isinstance(batch.get("Records"), list):
-            found["Records"] = [{name: self._one(None, name, value, api, final) if not isinstance(value, list) else value
+            found["Records"] = [{name: self._one(None, name, value, api, final) if not isinstance(value, list) else self._renamed(value)
                                  for name, value in record.items()} for record in batch["Records"]]  # fmt: skip
         elif "Records" in batch:
             found["Records"] = batch["Records"]

@@ -201,7 +201,7 @@ TxnOffsetCommit:
     GroupId: $me
     ProducerId: $pid
     ProducerEpoch: $epoch
-    Topics: [{Name: $stage, Partitions: [{PartitionIndex: 0, CommittedOffset: 5, CommittedMetadata: m}]}]
+    Topics: [{Name: $stage, TopicId: $stage_id, Partitions: [{PartitionIndex: 0, CommittedOffset: 5, CommittedMetadata: m}]}]
   after:
     - EndTxn: {TransactionalId: $me, ProducerId: $pid, ProducerEpoch: $epoch, Committed: true}
       version: 3

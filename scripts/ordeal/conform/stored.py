@@ -10,7 +10,6 @@ from ordeal.errors import OrdealError
 
 FILE = Path(__file__).with_name("kafka.jsonl.xz")
 KAFKA_VERSION = "4.4.0"  # the reference; after a change, every test case must be recorded again
-SCHEMA_VERSION = "4.3.1"  # the generated test cases use the newest version of each API in this release, which our broker serves
 
 
 class Stored:

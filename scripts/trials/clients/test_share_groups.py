@@ -7,7 +7,8 @@ from cluster import Cluster
 from harness import until
 
 QUICK = {"group.share.min.heartbeat.interval.ms": 100, "group.share.heartbeat.interval.ms": 100, "group.share.assignment.interval.ms": 0,
-         "offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1}  # fmt: skip
+         "offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1,
+         "errors.deadletterqueue.auto.create.topics.enable": "true"}  # fmt: skip
 
 
 @pytest.fixture(scope="module")
@@ -26,7 +27,9 @@ class Queue:
         self.name, self.at = name, {"bootstrap.servers": cluster.bootstrap}
         self.admin = AdminClient(self.at)
         entries = [
-            ConfigEntry("share." + key.replace("_", "."), value, incremental_operation=AlterConfigOpType.SET)
+            ConfigEntry(
+                ("" if key.startswith("errors") else "share.") + key.replace("_", "."), value, incremental_operation=AlterConfigOpType.SET
+            )
             for key, value in settings.items()
         ]
         if entries:
@@ -124,3 +127,81 @@ def test_acknowledgements_and_delivery_counts_survive_a_restart_of_every_broker(
     after = queue.work_off("last")
     assert [value for value, _ in after] == ["released", "last"]
     assert after[0][1] > before["released"]
+
+
+def with_dead_letters(cluster, name, topic):
+    return Queue(
+        cluster,
+        name,
+        auto_offset_reset="earliest",
+        errors_deadletterqueue_topic_name=topic,
+        errors_deadletterqueue_copy_record_enable="true",
+    )
+
+
+def dead_letters(queue, topic):
+    """Returns the value of each dead letter by its original offset."""
+    from confluent_kafka import Consumer, KafkaError, TopicPartition
+
+    consumer, found = Consumer(queue.at | {"group.id": "reader", "enable.partition.eof": True, "enable.auto.commit": False}), {}
+    consumer.assign([TopicPartition(topic, 0, 0)])
+    while not (message := consumer.poll(60)).error():
+        found[int(dict(message.headers())["__dlq.errors.offset"])] = message.value()
+    assert message.error().code() == KafkaError._PARTITION_EOF
+    consumer.close()
+    return found
+
+
+def create(queue, topic, config, **placement):
+    from confluent_kafka.admin import NewTopic
+
+    queue.admin.create_topics([NewTopic(topic, 1, config=config, **placement)])[topic].result(60)
+
+
+OPTED_IN = {"errors.deadletterqueue.group.enable": "true"}
+
+
+def test_a_dead_letter_topic_is_created_and_has_the_record_once_its_rejection_is_confirmed(quick):
+    queue = with_dead_letters(quick, "created", "dlq.created")
+    for value in ("bad", "good", "worse"):
+        queue.write(value)
+    queue.work_off("worse", {"bad": "REJECT", "worse": "REJECT"})
+    assert dead_letters(queue, "dlq.created") == {0: b"bad", 2: b"worse"}
+
+
+def test_dead_letters_are_split_into_batches_that_fit_and_an_oversized_one_has_only_headers(quick):
+    queue, values = with_dead_letters(quick, "sizes", "dlq.sizes"), ["a" * 500, "b" * 500, "c" * 2000, "d"]
+    create(queue, "dlq.sizes", OPTED_IN | {"max.message.bytes": "1000"})
+    queue.write(*values)
+    queue.work_off("d", dict.fromkeys(values, "REJECT"))
+    assert dead_letters(queue, "dlq.sizes") == {0: b"a" * 500, 1: b"b" * 500, 2: None, 3: b"d"}
+
+
+@pytest.mark.parametrize(("topic", "config"), [("dlq.closed", {}), ("unprefixed", OPTED_IN)])
+def test_a_topic_that_does_not_qualify_gets_no_dead_letters(quick, topic, config):
+    queue = with_dead_letters(quick, f"for-{topic}", topic)
+    create(queue, topic, config)
+    queue.write("bad")
+    queue.work_off("bad", {"bad": "REJECT"})
+    assert dead_letters(queue, topic) == {}
+    logs = "".join(quick.log(node).read_text() for node in (1, 2, 3))
+    assert any("share.dead_letter_dropped" in line and queue.name in line for line in logs.splitlines())
+
+
+def test_a_rejection_does_not_take_effect_without_its_dead_letter(quick):
+    from confluent_kafka import AcknowledgeType
+
+    queue = with_dead_letters(quick, "outage", "dlq.outage")
+    create(queue, "dlq.outage", OPTED_IN, replica_assignment=[[3]])
+    queue.write("bad")
+    quick.stop_node(3)
+    consumer = queue.consumer()
+    (message,) = until(lambda: list(consumer.poll(0.2)), 60, "the record is delivered")
+    consumer.acknowledge(message, AcknowledgeType.REJECT)
+    assert any(consumer.commit_sync(2).values())
+    for node in (1, 2):
+        quick.kill_node(node)
+    consumer.close()
+    quick.start()
+    queue.work_off("bad", {"bad": "REJECT"})
+    assert dead_letters(queue, "dlq.outage") == {0: b"bad"}

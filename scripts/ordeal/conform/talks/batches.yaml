@@ -248,3 +248,14 @@ wrong-offset-deltas:
   steps:
     - topic: $me
     - Produce: {Acks: -1, TimeoutMs: 5000, TopicData: [{Name: $me, TopicId: $id, PartitionData: [{Index: 0, Records: {Records: [{Value: a, OffsetDelta: 1}, {Value: b, OffsetDelta: 0}]}}]}]}
+
+record-above-the-decompressed-limit:
+  about: Produce
+  versions: 13
+  why: The limit applies to each record of a compressed batch, and not to an uncompressed batch.
+  steps:
+    - topic: $me
+      configs: {max.decompressed.message.bytes: "10"}
+    - Produce: {Acks: -1, TimeoutMs: 5000, TopicData: [{TopicId: $id, PartitionData: [{Index: 0, Records: {Gzip: true, Records: [{Value: abcd}]}}]}]}
+    - Produce: {Acks: -1, TimeoutMs: 5000, TopicData: [{TopicId: $id, PartitionData: [{Index: 0, Records: {Gzip: true, Records: [{Value: abcde}]}}]}]}
+    - Produce: {Acks: -1, TimeoutMs: 5000, TopicData: [{TopicId: $id, PartitionData: [{Index: 0, Records: {Records: [{Value: abcde}]}}]}]}

@@ -105,7 +105,7 @@ group-of-another-coordinator:
     - DescribeGroups: {Groups: [$me], IncludeAuthorizedOperations: true}
     - DeleteGroups: {GroupsNames: [$me]}
     - OffsetDelete: {GroupId: $me, Topics: [{Name: $stage, Partitions: [{PartitionIndex: 0}]}]}
-    - TxnOffsetCommit: {TransactionalId: $me, GroupId: $me, ProducerId: 797000, Topics: [{Name: $stage, Partitions: [{PartitionIndex: 0}]}]}
+    - TxnOffsetCommit: {TransactionalId: $me, GroupId: $me, ProducerId: 797000, Topics: [{Name: $stage, TopicId: $stage_id, Partitions: [{PartitionIndex: 0}]}]}
 
 transaction-of-another-coordinator:
   about: InitProducerId

@@ -235,3 +235,20 @@ an-empty-group-changes-its-protocol:
       version: 3
     - *listed
     - OffsetFetch: {Groups: [{GroupId: $me, Topics: *asked}]}
+
+transactional-commit-in-another-epoch:
+  about: TxnOffsetCommit
+  versions: 5-
+  why: From version 6, a wrong member epoch and a missing group have their own errors (KIP-1319).
+  steps:
+    - InitProducerId: {TransactionalId: $me, TransactionTimeoutMs: 60000}
+      version: 5
+      keep: {pid: ProducerId, epoch: ProducerEpoch}
+    - TxnOffsetCommit: &staged {TransactionalId: $me, GroupId: $me, ProducerId: $pid, ProducerEpoch: $epoch, GenerationIdOrMemberEpoch: 2, MemberId: a,
+                                Topics: [{Name: $stage, TopicId: $stage_id, Partitions: [{PartitionIndex: 0, CommittedOffset: 5}]}]}
+    - *eager
+    - settle: true
+    - *a-joins
+    - TxnOffsetCommit: {<<: *staged, GenerationIdOrMemberEpoch: 1}
+    - TxnOffsetCommit: {<<: *staged, GenerationIdOrMemberEpoch: 3}
+    - TxnOffsetCommit: *staged

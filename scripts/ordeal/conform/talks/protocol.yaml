@@ -42,3 +42,17 @@ several-at-once:
     - answer: a
     - ListOffsets: *end
       via: a
+
+versions-of-another-node:
+  about: ApiVersions
+  versions: 5-
+  why: A client that has reached the wrong cluster or node must bootstrap again (KIP-1242).
+  steps:
+    - DescribeCluster: {}
+      keep: {cluster: ClusterId}
+      given: true
+    - ApiVersions: &intended {ClientSoftwareName: ordeal, ClientSoftwareVersion: "1", ClusterId: $cluster, NodeId: $n1}
+      to: $n1
+      given: true
+    - ApiVersions: {<<: *intended, NodeId: 99}
+    - ApiVersions: {<<: *intended, ClusterId: other}

@@ -89,3 +89,16 @@ credentials-are-set-described-and-removed:
     - AlterUserScramCredentials: {Deletions: [{Name: $me, Mechanism: 2}]}
     - settle: true
     - DescribeUserScramCredentials: *describe_user
+
+acl-hosts-may-be-subnets:
+  about: CreateAcls
+  versions: 3
+  secured: true
+  why: A host with a slash must be in CIDR notation (KIP-1276).
+  steps:
+    - CreateAcls: {Creations: [&subnet {ResourceType: 2, ResourceName: $me, Principal: "User:$me", Host: 10.0.0.1/8, Operation: 3, PermissionType: 2}]}
+    - CreateAcls: {Creations: [{<<: *subnet, Host: "2001:db8::/32"}]}
+    - CreateAcls: {Creations: [{<<: *subnet, Host: "10.0.0.0/33"}]}
+    - CreateAcls: {Creations: [{<<: *subnet, Host: "::/129"}]}
+    - CreateAcls: {Creations: [{<<: *subnet, Host: "10.0.0/8"}]}
+    - CreateAcls: {Creations: [{<<: *subnet, Host: ""}]}

@@ -288,3 +288,29 @@ start-offset-after-delete-records:
                          AcknowledgementBatches: [{FirstOffset: 1, LastOffset: 2, AcknowledgeTypes: [1]}]}]}]}
     - ShareFetch: {<<: *first-batch, ShareSessionEpoch: 4, MaxWaitMs: 1000}
     - *offsets
+
+dead-letters:
+  about: ShareAcknowledge
+  versions: 2
+  why: A rejected record and one at the delivery limit are written to the group's dead-letter topic (KIP-1191).
+  steps:
+    - topic: dlq.$me
+      configs: {errors.deadletterqueue.group.enable: "true"}
+    - *eager
+    - IncrementalAlterConfigs: {Resources: [{ResourceType: 32, ResourceName: $me, Configs: [
+        {Name: share.delivery.count.limit, Value: "2"}, {Name: errors.deadletterqueue.topic.name, Value: dlq.$me}]}]}
+    - IncrementalAlterConfigs: {Resources: [{ResourceType: 32, ResourceName: $me, Configs: [{Name: errors.deadletterqueue.topic.name, Value: __x}]}]}
+    - settle: true
+    - *a-joins
+    - *a-is-assigned
+    - *a-opens
+    - ShareAcknowledge: {GroupId: $me, MemberId: a, ShareSessionEpoch: 1, Topics: [{TopicId: $stage_id, Partitions: [{PartitionIndex: 0,
+                         AcknowledgementBatches: [{FirstOffset: 0, LastOffset: 3, AcknowledgeTypes: [1, 3, 0, 2]}]}]}]}
+    - Fetch: {MaxWaitMs: 5000, MinBytes: 1, Topics: [{TopicId: $id, Partitions: [{Partition: 0, FetchOffset: 0, PartitionMaxBytes: 100000}]}]}
+    - IncrementalAlterConfigs: {Resources: [{ResourceType: 32, ResourceName: $me, Configs: [{Name: errors.deadletterqueue.copy.record.enable, Value: "true"}]}]}
+    - settle: true
+    - ShareFetch: {<<: *fetch, ShareSessionEpoch: 2}
+      given: true
+    - ShareAcknowledge: {GroupId: $me, MemberId: a, ShareSessionEpoch: 3, Topics: [{TopicId: $stage_id, Partitions: [{PartitionIndex: 0,
+                         AcknowledgementBatches: [{FirstOffset: 3, LastOffset: 3, AcknowledgeTypes: [2]}]}]}]}
+    - Fetch: {MaxWaitMs: 5000, MinBytes: 1, Topics: [{TopicId: $id, Partitions: [{Partition: 0, FetchOffset: 1, PartitionMaxBytes: 100000}]}]}

@@ -126,7 +126,7 @@ offsets-in-a-transaction:
     - *init
     - AddOffsetsToTxn: {TransactionalId: $me, ProducerId: $pid, ProducerEpoch: $epoch, GroupId: $me}
       version: 3
-    - TxnOffsetCommit: {TransactionalId: $me, GroupId: $me, ProducerId: $pid, ProducerEpoch: $epoch, Topics: [{Name: $stage, Partitions: [{PartitionIndex: 0, CommittedOffset: 5}, {PartitionIndex: 7, CommittedOffset: 5}]}]}
+    - TxnOffsetCommit: {TransactionalId: $me, GroupId: $me, ProducerId: $pid, ProducerEpoch: $epoch, Topics: [{Name: $stage, TopicId: $stage_id, Partitions: [{PartitionIndex: 0, CommittedOffset: 5}, {PartitionIndex: 7, CommittedOffset: 5}]}]}
     - OffsetFetch: {GroupId: $me, RequireStable: true, Topics: &zero [{Name: $stage, PartitionIndexes: [0]}]}
       version: 7
       once: true
@@ -144,7 +144,7 @@ offsets-of-a-stranger:
     - *init
     - AddOffsetsToTxn: {TransactionalId: $me, ProducerId: $pid, ProducerEpoch: $epoch, GroupId: $me}
       version: 3
-    - TxnOffsetCommit: {TransactionalId: $me, GroupId: $me, ProducerId: $pid, ProducerEpoch: $epoch, GenerationId: 3, MemberId: nobody, Topics: [{Name: $stage, Partitions: [{PartitionIndex: 0, CommittedOffset: 5}]}]}
+    - TxnOffsetCommit: {TransactionalId: $me, GroupId: $me, ProducerId: $pid, ProducerEpoch: $epoch, GenerationIdOrMemberEpoch: 3, MemberId: nobody, Topics: [{Name: $stage, TopicId: $stage_id, Partitions: [{PartitionIndex: 0, CommittedOffset: 5}]}]}
 
 init-while-its-own-is-open:
   about: InitProducerId
@@ -283,7 +283,7 @@ offsets-without-adding:
   steps:
     - *init
     - &stage-offsets
-      TxnOffsetCommit: {TransactionalId: $me, GroupId: $me, ProducerId: $pid, ProducerEpoch: $epoch, Topics: [{Name: $stage, Partitions: [{PartitionIndex: 0, CommittedOffset: 5}]}]}
+      TxnOffsetCommit: {TransactionalId: $me, GroupId: $me, ProducerId: $pid, ProducerEpoch: $epoch, Topics: [{Name: $stage, TopicId: $stage_id, Partitions: [{PartitionIndex: 0, CommittedOffset: 5}]}]}
     - *successor
     - *stage-offsets
 
@@ -298,10 +298,10 @@ offsets-of-a-member:
       version: 3
     - JoinGroup: {GroupId: $me, SessionTimeoutMs: 30000, RebalanceTimeoutMs: 30000, GroupInstanceId: one, ProtocolType: consumer, Protocols: [{Name: range, Metadata: meta}]}
       keep: {member: MemberId}
-    - TxnOffsetCommit: {TransactionalId: $me, GroupId: $me, ProducerId: $pid, ProducerEpoch: $epoch, GenerationId: 1, MemberId: $member, Topics: &five [{Name: $stage, Partitions: [{PartitionIndex: 0, CommittedOffset: 5}]}]}
-    - TxnOffsetCommit: {TransactionalId: $me, GroupId: $me, ProducerId: $pid, ProducerEpoch: $epoch, GenerationId: 0, MemberId: $member, Topics: *five}
-    - TxnOffsetCommit: {TransactionalId: $me, GroupId: $me, ProducerId: $pid, ProducerEpoch: $epoch, GenerationId: 1, MemberId: nobody, Topics: *five}
-    - TxnOffsetCommit: {TransactionalId: $me, GroupId: $me, ProducerId: $pid, ProducerEpoch: $epoch, GenerationId: 1, MemberId: nobody, GroupInstanceId: one, Topics: *five}
+    - TxnOffsetCommit: {TransactionalId: $me, GroupId: $me, ProducerId: $pid, ProducerEpoch: $epoch, GenerationIdOrMemberEpoch: 1, MemberId: $member, Topics: &five [{Name: $stage, TopicId: $stage_id, Partitions: [{PartitionIndex: 0, CommittedOffset: 5}]}]}
+    - TxnOffsetCommit: {TransactionalId: $me, GroupId: $me, ProducerId: $pid, ProducerEpoch: $epoch, GenerationIdOrMemberEpoch: 0, MemberId: $member, Topics: *five}
+    - TxnOffsetCommit: {TransactionalId: $me, GroupId: $me, ProducerId: $pid, ProducerEpoch: $epoch, GenerationIdOrMemberEpoch: 1, MemberId: nobody, Topics: *five}
+    - TxnOffsetCommit: {TransactionalId: $me, GroupId: $me, ProducerId: $pid, ProducerEpoch: $epoch, GenerationIdOrMemberEpoch: 1, MemberId: nobody, GroupInstanceId: one, Topics: *five}
 
 unstable-offsets:
   about: OffsetFetch
