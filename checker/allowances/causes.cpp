@@ -1,5 +1,7 @@
 #include "checker/allowances/causes.h"
 
+#include <charconv>
+
 #include <fmt/format.h>
 
 #include "checker/properties/checks/checks.h"
@@ -35,6 +37,13 @@ bool has_lost_copy(const Index& index, const Finding& duplicate) {
     return offset >= 0 && (partition.seen[partition.map.find(offset)] & kSlotAudited) == 0 &&
            !may_be_deleted(partition, duplicate.value, offset);
   });
+}
+
+std::int64_t number_after(std::string_view label, std::string_view evidence, std::int64_t otherwise) {
+  std::int64_t number = otherwise;
+  if (const std::size_t at = evidence.find(label); at != std::string_view::npos)
+    std::from_chars(evidence.data() + at + label.size(), evidence.data() + evidence.size(), number);
+  return std::max<std::int64_t>(number, 0);
 }
 
 }  // namespace ordeal::checker

@@ -54,6 +54,9 @@ class Causes {
 inline bool is_one_of(Prop prop, std::initializer_list<Prop> props) { return std::ranges::count(props, prop) > 0; }
 inline bool is_send_order(Prop prop) { return prop == &kNonmonotonicSend || prop == &kIntNonmonotonicSend; }
 
+// Returns the number that follows `label` in the evidence of a fault, but at least 0.
+std::int64_t number_after(std::string_view label, std::string_view evidence, std::int64_t otherwise);
+
 // Whether the final read lacks a copy of the duplicate, although neither retention nor compaction can have removed it.
 bool has_lost_copy(const Index& index, const Finding& duplicate);
 

@@ -1,8 +1,6 @@
 // Records that retention, DeleteRecords or compaction removed. The log start offset is only the broker's claim.
 #include <fmt/format.h>
 
-#include <charconv>
-
 #include "checker/allowances/causes.h"
 
 namespace ordeal::checker {
@@ -17,13 +15,7 @@ struct Prefix {
 };
 
 // An unconfirmed request has no recorded offset, nor has a trial of release 0.2.
-Offset requested_start(std::string_view evidence) {
-  constexpr std::string_view kBelow = " below offset ";
-  Offset start = INT64_MAX;
-  if (const std::size_t at = evidence.find(kBelow); at != std::string_view::npos)
-    std::from_chars(evidence.data() + at + kBelow.size(), evidence.data() + evidence.size(), start);
-  return std::max<Offset>(start, 0);
-}
+Offset requested_start(std::string_view evidence) { return number_after(" below offset ", evidence, INT64_MAX); }
 
 class Deletions final : public Causes {
  public:

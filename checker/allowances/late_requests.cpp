@@ -64,8 +64,11 @@ class LateRequests final : public Causes {
     const auto timeout_ns = static_cast<std::uint64_t>(settings.request_timeout_ms.value_or(500)) * 900'000;
     const std::uint64_t timeouts = (txn.end_ns - asked_ns) / timeout_ns;
     std::uint64_t healed_ns = timeouts > 0 && !evidence.knows_all_faults() ? index.t1_ns : 0;
+    std::uint64_t delay_ns = 0;
     for (const FaultSpan& fault : evidence.faults()) {
       if (!fault.overlaps(asked_ns, txn.end_ns) || fault.kind == "proc.kill" || fault.kind == "proc.restart") continue;
+      if (fault.kind == "net.message")
+        delay_ns = std::max<std::uint64_t>(delay_ns, number_after(" delayed by ", fault.evidence, 0) * 1'000'000);
       if (timeouts > 0 || fault.kind == "net.message" || fault.kind == "net.reset" || fault.kind == "net.half_open")
         healed_ns = std::max({healed_ns, txn.end_ns, fault.heal_ns == 0 ? index.t1_ns : fault.heal_ns});
     }
@@ -74,14 +77,15 @@ class LateRequests final : public Causes {
         "the {} at {} took {} ms, so a copy of its request may have ended a later transaction (KAFKA-17754); "
         "transaction version 2 prevents this",
         txn.ended == Ended::committed ? "commit" : "abort", clock(asked_ns), (txn.end_ns - asked_ns) / 1'000'000);
-    ends_[txn.session].push_back({{.kind = &kLateEndTxn,
-                                   .cause = cause,
-                                   .producer = producer_of(txn),
-                                   .from_ns = asked_ns,
-                                   .to_ns = healed_ns + (healed_ns - asked_ns) + timeout_ns,
-                                   .limit = 2 * std::max<std::uint64_t>(timeouts, 1)},
-                                  number,
-                                  {}});
+    ends_[txn.session].push_back(
+        {{.kind = &kLateEndTxn,
+          .cause = cause,
+          .producer = producer_of(txn),
+          .from_ns = asked_ns,
+          .to_ns = std::max(healed_ns + (healed_ns - asked_ns), txn.end_ns + delay_ns) + timeout_ns,
+          .limit = 2 * std::max<std::uint64_t>(timeouts, 1)},
+         number,
+         {}});
   }
 
   // Returns the request and the transaction that it ended, preferring a pair that is already counted.

@@ -13,11 +13,13 @@ struct SlowEnd {
   int version = 1;
   std::uint16_t victims = 2, process = 1;
   const char* set = "declared";
+  const char* evidence = "";
 
   [[nodiscard]] Context context() const {
     Context out = with_fault(eos(version), fault, 6);
     out.settings.request_timeout_ms = 5000;
     out.promise_set = set;
+    out.faults.back().body["evidence"] = evidence;
     return out;
   }
   void begin(TxnScript& script) const {
@@ -51,6 +53,9 @@ TEST_CASE("a late EndTxn explains lost commits only within each of its bounds") 
   CHECK(lost({.took_s = 1, .fault = "net.message"}) == "late-end-txn");
   CHECK(lost({.gap_s = 16}) == "late-end-txn");
   CHECK(lost({.gap_s = 17}) == "violated");
+  const char* const delayed = "1 messages affected, delayed by 20000 ms";
+  CHECK(lost({.gap_s = 29, .fault = "net.message", .evidence = delayed}) == "late-end-txn");
+  CHECK(lost({.gap_s = 30, .fault = "net.message", .evidence = delayed}) == "violated");
   CHECK(lost({.fault = "proc.kill"}) == "violated");
   CHECK(lost({.version = 2}) == "violated");
   CHECK(lost({.process = 2}) == "violated");

@@ -151,7 +151,10 @@ Result<std::string> Effects::apply(const plan::Step& step, bool begins) {
     case net_message:
       if (!begins) {
         network.remove_message_fault(step.id);
-        return fmt::format("{} messages affected", network.message_hits(step.id));
+        // Unlike the proxy of a trial, this does not wait for delayed messages, so the checker needs their delay.
+        const auto hits = network.message_hits(step.id);
+        return fmt::format("{} messages affected{}", hits,
+                           hits > 0 && params.by > 0s ? fmt::format(", delayed by {} ms", params.by / 1ms) : "");
       }
       static_assert(std::to_underlying(plan::MessageAction::damage) ==
                     std::to_underlying(MessageFault::Action::damage));
