@@ -64,9 +64,10 @@ void PartitionInvariants::restart_truth(PartitionView& view, NodeId node, const 
   const ReplicaModel* model = models_.find(node, at);
   const std::size_t common = std::min(view.agrees[node], view.truth.size());
   if (common < view.truth.size()) {
+    const LeaderEpoch lost_in = view.truth.back().leader_epoch;
     view.truth.resize(common);
     for (auto& [id, agrees] : view.agrees) agrees = std::min(agrees, common);
-    transactions_.restarted(at, view.truth);
+    transactions_.restarted(at, view.truth, lost_in);
     for (auto& [id, other] : nodes_)  // a former leader may truncate the lost records much later
       other.own_high_watermark[at] = std::min(other.own_high_watermark[at], view.truth_end());
   }

@@ -18,10 +18,11 @@ void TransactionInvariants::committed(const TopicPartition& at, const BatchId& b
   follow(at, batch, false);
 }
 
-void TransactionInvariants::restarted(const TopicPartition& at, const std::vector<BatchId>& left) {
+void TransactionInvariants::restarted(const TopicPartition& at, const std::vector<BatchId>& left, LeaderEpoch lost_in) {
   // Coordinators decide anew what their log has lost, whatever markers they had sent. So do Apache Kafka's.
   if (at.topic == "__transaction_state") {
     outcomes_.clear();
+    decisions_lost_in_.insert(lost_in);
     for (auto& [name, partition] : partitions_) {  // they may also have forgotten a transaction that is open
       for (auto& [id, producer] : partition.producers) producer.end_lost = producer.open.has_value();
     }
@@ -83,8 +84,11 @@ void TransactionInvariants::marker(const TopicPartition& at, const BatchId& batc
 void TransactionInvariants::one_outcome(const TopicPartition& at, const BatchId& marker) {
   if (promises_.transaction_version < 2 || promises_.unclean) return;
   const auto [known, first] = outcomes_.emplace(std::pair(marker.producer_id, marker.producer_epoch),
-                                                Outcome{marker.commit, at});
+                                                Outcome{marker.commit, at, marker.coordinator_epoch});
   if (first || known->second.commit == marker.commit) return;
+  // The marker of a lost decision may pass the high watermark only after the loss.
+  const auto [earlier, later] = std::minmax(known->second.coordinator_epoch, marker.coordinator_epoch);
+  if (earlier < later && decisions_lost_in_.contains(earlier)) return;
   breaches_.report("OneOutcome", fmt::format("producer {} epoch {}: {} in {}, {} in {}", marker.producer_id,
                                              marker.producer_epoch, known->second.commit ? "committed" : "aborted",
                                              known->second.at.to_string(), marker.commit ? "committed" : "aborted",

@@ -25,7 +25,8 @@ class TransactionInvariants {
   // The next batch below the HW. A leader may know nothing of the batches below `known_from`, or of a producer that has
   // expired, as in Apache Kafka.
   void committed(const TopicPartition& at, const BatchId& batch, Offset known_from = 0);
-  void restarted(const TopicPartition& at, const std::vector<BatchId>& left);
+  // Committed batches were lost, the last of which had the leader epoch `lost_in`.
+  void restarted(const TopicPartition& at, const std::vector<BatchId>& left, LeaderEpoch lost_in = kNoEpoch);
   // An unclean election chose its leader, which then aborts what it finds open: no coordinator has decided that.
   void recovering(const TopicPartition& at, LeaderEpoch epoch) { recovering_.emplace(at, epoch); }
 
@@ -62,7 +63,9 @@ class TransactionInvariants {
   struct Outcome {
     bool commit = false;
     TopicPartition at;
+    std::int32_t coordinator_epoch = -1;
   };
+  std::set<LeaderEpoch> decisions_lost_in_;
   std::map<std::pair<ProducerId, ProducerEpoch>, Outcome> outcomes_;
   std::set<std::pair<TopicPartition, LeaderEpoch>> recovering_;
 };

@@ -107,6 +107,21 @@ TEST_CASE("who lost committed records may have lost a marker with them, and the 
   CHECK(log.broken() == "MarkerMatch");
 }
 
+TEST_CASE("only a later coordinator may contradict a marker, and only one from the epoch whose decisions were lost") {
+  const auto broken = [](std::int32_t first, std::int32_t second) {
+    Log log;
+    log.data(0);
+    log.transactions.restarted({"__transaction_state", 3}, {}, 4);
+    log.marker(1, true, first);
+    log.marker(1, false, second);
+    return log.broken();
+  };
+  CHECK(broken(4, 5).empty());
+  CHECK(broken(4, 4) == "OneOutcome");
+  CHECK(broken(3, 5) == "OneOutcome");
+  CHECK(broken(5, 6) == "OneOutcome");
+}
+
 TEST_CASE("what a leader aborts after an unclean election, and what a coordinator decides anew, is no second outcome") {
   const auto aborted_after_commit = [](bool unclean) {
     Log log;
