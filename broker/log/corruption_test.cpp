@@ -101,6 +101,22 @@ TEST_CASE("recovery distinguishes a flipped bit from a torn tail without any che
   CHECK(t.log->log_end() == CorruptibleLog::kEnd - 2);
 }
 
+TEST_CASE("one missing bit is a torn write only if nothing but zeros follows it in its batch") {
+  const auto opens_without = [](std::size_t byte_from_end) {
+    TestLog t;
+    t.append({});
+    REQUIRE(t.log->flush());
+    t.log.reset();
+    Bytes& content = *t.disk->content(path_for_test(0, ".log"));
+    std::fill_n(content.end() - 3, 2, 1);  // the end of the value; a header count of 0 follows
+    wire::refresh_crc(content);
+    content.at(content.size() - byte_from_end) = 0;
+    return t.try_open({.on_corruption = OnCorruption::refuse}).has_value();
+  };
+  CHECK(opens_without(2));
+  CHECK_FALSE(opens_without(3));
+}
+
 TEST_CASE("a segment that was truncated at any byte is detected by reads and at a restart") {
   for (const std::size_t segment : {0U, 1U}) {
     CorruptibleLog running;

@@ -20,13 +20,14 @@ std::uint32_t crc_syndrome(ByteView batch) {
   return crc32c(batch.subspan(kCrcCoversFrom)) ^ load_be<std::uint32_t>(batch.data() + kCrcField);
 }
 
-// A CRC is linear, so the syndrome of one flipped bit depends only on that bit's distance from the end.
-bool is_single_bit_error(std::uint32_t syndrome, std::size_t size) {
+// A CRC is linear, so the syndrome of one flipped bit depends only on that bit's distance from the end. A bit that is
+// missing from trailing zeros does not count, because a torn write leaves the same bytes.
+bool is_single_bit_error(std::uint32_t syndrome, ByteView batch) {
   constexpr std::uint32_t kPolynomial = 0x82f63b78;
   std::uint32_t candidate = 1;
-  for (std::size_t bit = 0; bit < (size - kCrcCoversFrom) * 8; ++bit) {
+  for (std::size_t bit = 0; bit < (batch.size() - kCrcCoversFrom) * 8; ++bit) {
     candidate = (candidate >> 1U) ^ ((candidate & 1U) * kPolynomial);
-    if (candidate == syndrome) return true;
+    if (candidate == syndrome) return std::ranges::max(batch.last(bit / 8 + 1)) != 0;
   }
   return std::has_single_bit(syndrome);  // the bit is in the CRC itself
 }
@@ -43,7 +44,7 @@ bool was_written_completely(ByteView tail) {
     wire::BatchIterator following(tail.subspan(size));
     if (!following.next() && following.error()) continue;
     const std::uint32_t syndrome = crc_syndrome(tail.first(size));
-    if (syndrome == 0 || (flipped == 0 && is_single_bit_error(syndrome, size))) return true;
+    if (syndrome == 0 || (flipped == 0 && is_single_bit_error(syndrome, tail.first(size)))) return true;
   }
   return false;
 }

@@ -90,7 +90,7 @@ class OpenSslStream final : public env::TlsStream {
       BIO_meth_set_read_ex(made, [](BIO* bio, char* to, std::size_t size, std::size_t* count) {
         ByteView& unread = owner(bio).unread_;
         *count = std::min(size, unread.size());
-        std::copy_n(as_text(unread).data(), *count, to);  // libstdc++ 12's ranges::copy would copy single bytes
+        std::copy_n(as_text(unread).begin(), *count, to);  // libstdc++ 12's ranges::copy would copy single bytes
         unread = unread.subspan(*count);
         BIO_clear_retry_flags(bio);
         if (*count == 0) BIO_set_retry_read(bio);
