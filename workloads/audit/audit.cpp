@@ -45,7 +45,7 @@ Task<bool> Auditor::find_start(std::uint16_t object, Instant deadline) {
   while (env_.scheduler.now() < deadline) {
     auto listed = co_await cluster_.list_offset(objects_[object], wire::kEarliestTimestamp, deadline);
     if (listed) {
-      drain.position = listed->offset;
+      drain.position = drain.log_start = listed->offset;
       drain.started = true;
       recorder_.audit_start(env_.scheduler.now(), process_, object, listed->offset);
       consumer_.assign(objects_[object], listed->offset);
@@ -144,6 +144,7 @@ void Auditor::take_batch(std::uint16_t object, const client::Fetched& chunk, con
         evidence.control = type == wire::ControlType::commit ? history::ControlType::commit : history::ControlType::abort;
       continue;
     }
+    if (record.offset < drains_[object].log_start) continue;  // a batch is sent whole, but no consumer gets these
     const ByteView bytes = record.value.value_or(ByteView{});
     const history::Decoded decoded = history::decode_payload(run_hash_, bytes);
     if (const auto* value = std::get_if<history::PayloadValue>(&decoded)) {

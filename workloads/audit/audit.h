@@ -33,6 +33,7 @@ class Auditor {
 
  private:
   struct Drain {
+    Offset log_start = 0;
     Offset position = 0;
     Offset end = kNoOffset;  // the latest offset as last answered
     bool asked_after_reaching = false;

@@ -101,7 +101,7 @@ def test_records_that_a_cluster_deletes_without_cause_are_lost(tmp_path):
         (topic,) = [one for one in admin.call(brokers[1], "Metadata", 7, {"Topics": None})["Topics"] if not one["IsInternal"]]
         first = topic["Partitions"][0]
         request = {
-            "Topics": [{"Name": topic["Name"], "Partitions": [{"PartitionIndex": first["PartitionIndex"], "Offset": 10}]}],
+            "Topics": [{"Name": topic["Name"], "Partitions": [{"PartitionIndex": first["PartitionIndex"], "Offset": 1}]}],
             "TimeoutMs": 5000,
         }
 
