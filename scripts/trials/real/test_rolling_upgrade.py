@@ -1,5 +1,6 @@
-"""A cluster of commit 7ce1db7 is rolled to this version, broker by broker, while it serves."""
+"""A cluster of a released commit is rolled to this version, broker by broker, while it serves."""
 
+import contextlib
 import subprocess
 import threading
 
@@ -13,7 +14,6 @@ from ordeal.balance.cluster import BROKER
 from ordeal.errors import OrdealError
 from ordeal.kafka.admin import call
 
-RELEASED = "7ce1db7"
 UNSUPPORTED_VERSION = 35
 
 
@@ -27,14 +27,13 @@ def shares(cluster):
     return call(("127.0.0.1", cluster.client_ports[0]), "ShareGroupHeartbeat", 1, member)
 
 
-@pytest.fixture(scope="module")
-def released():
+def released_broker(commit):
     """Builds the broker of the released commit from the history of this clone."""
-    tree = paths.BUILD / f"released-{RELEASED}"
+    tree = paths.BUILD / f"released-{commit}"
     if not (tree / "CMakeLists.txt").exists():
-        archive = subprocess.run(["git", "archive", RELEASED], cwd=ROOT, capture_output=True)
+        archive = subprocess.run(["git", "archive", commit], cwd=ROOT, capture_output=True)
         if archive.returncode:
-            pytest.skip(f"this clone has no commit {RELEASED}")
+            pytest.skip(f"this clone has no commit {commit}")
         tree.mkdir(parents=True, exist_ok=True)
         subprocess.run(["tar", "-x", "-C", tree], input=archive.stdout, check=True)
     configure = ("--preset", "dev", "-DBUILD_TESTING=OFF", "-DCMAKE_CXX_FLAGS_RELWITHDEBINFO=-O0")  # the quickest to build
@@ -44,11 +43,19 @@ def released():
     return tree / "build" / "dev" / "bin" / "ordeal-broker"
 
 
-@pytest.mark.timeout(1800)
-@pytest.mark.cpus(2)
-@pytest.mark.ci
-def test_nothing_new_is_written_until_every_broker_is_new(released, tmp_path):
-    cluster = Cluster(tmp_path, 4, {"ordeal.metadata.log.max.entries": 8}, voters=3)
+def start(cluster, nodes, program=None):
+    def starts(node):
+        return cluster.log(node).read_text().count("ordeal-broker ready") if cluster.log(node).exists() else 0
+
+    before = {node: starts(node) for node in nodes}
+    for node in nodes:
+        cluster.start_node(node, program)
+    until(lambda: all(starts(node) > before[node] for node in nodes), 30, f"the brokers {nodes} serve")
+
+
+@contextlib.contextmanager
+def under_load(cluster, released):
+    """Starts the released brokers, and yields a function that upgrades one. Every write must succeed and be in the log once."""
     written, failures, stop = [], [], threading.Event()
 
     def keep_writing():
@@ -60,23 +67,46 @@ def test_nothing_new_is_written_until_every_broker_is_new(released, tmp_path):
         except AssertionError as failure:
             failures.append(failure)
 
-    def starts(node):
-        return cluster.log(node).read_text().count("ordeal-broker ready")
-
     def restart(node):
-        before, had = starts(node), len(written)
+        had = len(written)
         assert cluster.stop_node(node) == 0
-        cluster.start_node(node)
-        until(lambda: starts(node) > before, 30, f"broker {node} serves again")
+        start(cluster, [node])
         until(lambda: len(written) > had + 200 or failures, 60, "writes go on")
 
     writer = threading.Thread(target=keep_writing)
     try:
-        for node in (1, 2, 3, 4):
-            cluster.start_node(node, released)
-        until(lambda: all(map(starts, (1, 2, 3, 4))), 30, "the released brokers serve")
+        start(cluster, range(1, cluster.nodes + 1), released)
         placed.create(cluster, "t", [[1, 2, 3]])
         writer.start()
+        until(lambda: written or failures, 60, "the released brokers store records")
+        yield restart
+        stop.set()
+        writer.join()
+        assert not failures
+        assert placed.read(cluster, "t") == written
+    finally:
+        stop.set()
+        cluster.stop()
+
+
+@pytest.mark.timeout(1800)
+@pytest.mark.cpus(2)
+@pytest.mark.long
+@pytest.mark.parametrize("commit", ["274856e6", "5228d27d"])
+def test_no_write_fails_or_is_lost_during_an_upgrade(commit, tmp_path):
+    released = released_broker(commit)
+    with under_load(Cluster(tmp_path, 3, {"ordeal.metadata.log.max.entries": 8}), released) as restart:
+        for node in (1, 2, 3):
+            restart(node)
+
+
+@pytest.mark.timeout(1800)
+@pytest.mark.cpus(2)
+@pytest.mark.ci
+def test_nothing_new_is_written_until_every_broker_is_new(tmp_path):
+    released = released_broker("7ce1db7")
+    cluster = Cluster(tmp_path, 4, {"ordeal.metadata.log.max.entries": 8}, voters=3)
+    with under_load(cluster, released) as restart:
         for node in (1, 2, 3):
             restart(node)
         admin_client = placed.AdminCluster([("127.0.0.1", cluster.client_ports[0])])
@@ -90,18 +120,9 @@ def test_nothing_new_is_written_until_every_broker_is_new(released, tmp_path):
         assert cluster.stop_node(4) == 0
         for n in range(12):  # so that the released broker is sent a snapshot of the metadata
             placed.create(cluster, f"u{n}", [[1, 2]])
-        before = starts(4)
-        cluster.start_node(4, released)
-        until(lambda: starts(4) > before, 30, "the released broker reads what new ones wrote")
+        start(cluster, [4], released)
         restart(4)
         admin_client.move({("t", 0): [4, 2, 3]})
         until(lambda: placed.holders(cluster, "t-0") == [2, 3, 4], 30, "the replica has moved")
         until(lambda: joins(cluster)["ErrorCode"] != UNSUPPORTED_VERSION, 30, "the consumer protocol is served")
         assert shares(cluster)["ErrorCode"] != UNSUPPORTED_VERSION
-        stop.set()
-        writer.join()
-        assert not failures
-        assert placed.read(cluster, "t") == written
-    finally:
-        stop.set()
-        cluster.stop()
