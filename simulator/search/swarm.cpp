@@ -75,6 +75,14 @@ void fit_fetches(const scenario::NetworkSpec& network, const workload::LogConfig
       given->second = std::to_string(std::max<std::int64_t>(least, std::stoll(given->second)));
 }
 
+// Each slow packet stalls a window. A link must still carry the workload and a backlog, or no cluster can make progress.
+void fit_window(scenario::NetworkSpec& network, const workload::LogConfig& workload) {
+  constexpr std::int64_t kHeadroom = 16;  // a window travels in several packets, and a backlog needs spare capacity
+  if (network.slow_in == 0) return;
+  const std::int64_t per_stall = std::int64_t{workload.rate} * workload.value_size * (network.slow_max / 1ms) / 1000;
+  network.window = std::max<std::int64_t>(network.window, kHeadroom * per_stall / network.slow_in);
+}
+
 bool wants_racks(const Overrides& overrides) {
   return overrides.set.contains("replica.selector.class") ||
          (overrides.plan && overrides.plan->workload.contains("racks"));
@@ -159,6 +167,7 @@ scenario::Scenario draw_world(std::uint64_t seed, const Overrides& given) {
   draw_racks(root.fork("racks"), nodes, focus, features.follower_reads || wants_racks(overrides), workload, set);
   fit_segments(workload, !workload.sections.empty(), set, workload.topics);
   world.cluster.network = draw_network(root.fork("network"));
+  fit_window(world.cluster.network, workload);
   fit_fetches(world.cluster.network, workload, set);
   world.cluster.shuffle = root.fork("shuffle").chance(3, 4);
   world.cluster.buggify = overrides.buggify.value_or(root.fork("buggify").chance(1, 2));
