@@ -2,6 +2,7 @@
 
 #include "workloads/client/rdkafka_destroy.h"
 #include "workloads/client/rdkafka_internal.h"
+#include "workloads/client/rdkafka_polling.h"
 #include "workloads/client/rdkafka_resets.h"
 #include "workloads/client/rdkafka_token.h"
 #include "workloads/client/security_properties.h"
@@ -101,6 +102,7 @@ std::vector<Reset> RdProducer::take_resets() {
 RdProducer::RdProducer(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
 Result<std::unique_ptr<RdProducer>> RdProducer::create(const Properties& properties, OnDelivery on_delivery, bool records_resets) {
+  limit_busy_polling();
   Properties all = properties;
   if (records_resets) all.insert(all.end(), {{"debug", "eos"}, {"log_level", "7"}});
   auto conf = make_rd_conf(all);
