@@ -35,7 +35,8 @@ def _round(cluster: Field, quick: bool) -> dict[str, float]:
         if done["errors"] or not done["records"]:
             raise OrdealError(f"{cluster.target.title}: {load} had {done['errors']} errors and {done['records']} records")
         found[f"{load}_mb_per_s"] = done["mb_per_s"]
-        found[f"{load}_cpu_s_per_gb"] = (cluster.cpu_seconds() - before) / (done["records"] * SIZE / 1e9)
+        records = done["acked" if load == "produce" else "records"]  # a producer also writes before its timed window
+        found[f"{load}_cpu_s_per_gb"] = (cluster.cpu_seconds() - before) / (records * SIZE / 1e9)
     return found
 
 
@@ -48,13 +49,13 @@ def measure(folder: Path, arguments: argparse.Namespace, terminal: Terminal) -> 
             terminal.live("tls", f"round {number + 1} · {side}")
             with Field(folder / f"{number}-{side}", side, PAGE, EQUAL, options[side], terminal, security="ssl") as cluster:
                 rounds[side].append(_round(cluster, arguments.quick))
-    return {"rounds": rounds}
+    return {"rounds": rounds, "warm": not arguments.quick}
 
 
 def show(terminal: Terminal, measurements: dict[str, Any]) -> None:
-    sides = measurements["rounds"]
+    sides, aims = measurements["rounds"], AIMS if measurements["warm"] else {}
     terminal.line(f"\n{'with TLS, median':<32}" + "".join(f"{side:>10}" for side in sides) + f"{'ratio':>10}")
     for key, title in ROWS.items():
         theirs, ours = (statistics.median(one[key] for one in rounds) for rounds in sides.values())
-        aim = f"  aim {AIMS[key]:g}: {'holds' if ours >= AIMS[key] * theirs else 'falls short'}" if key in AIMS else ""
+        aim = f"  aim {AIMS[key]:g}: {'holds' if ours >= AIMS[key] * theirs else 'falls short'}" if key in aims else ""
         terminal.line(f"{title:<32}{theirs:>10.1f}{ours:>10.1f}{ours / theirs:>10.2f}{aim}")
