@@ -52,6 +52,7 @@ nav:
       - reference/commands.md
       - reference/faults.md
       - reference/plans.md
+      - reference/situations.md
       - reference/guarantees.md
       - reference/allowances.md
       - reference/verdicts.md

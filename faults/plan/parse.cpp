@@ -86,6 +86,7 @@ Result<Plan> Parser::parse(const Node& document) {
   if (const auto value = fields.get("workload")) plan.workload = reader_.passthrough(*value, "workload");
   if (const auto value = fields.get("cluster")) plan.cluster = reader_.passthrough(*value, "cluster");
   if (const auto value = fields.get("app")) reader_.passthrough(*value, "app");  // the harness reads it
+  (void)fields.get("situations");  // parse_plan_file() reads it
   if (const auto value = fields.get("loss"))
     plan.loss = static_cast<Loss>(reader_.choice(*value, "loss", {"none", "minority", "any"}));
   if (const auto value = fields.get("min_faults"))

@@ -38,6 +38,19 @@ void check_agreement(Reader& reader, const YAML::Node& root, const Plan& plan) {
   compare("workload", "partitions", "/workload/topics/0/partitions", "workload.topics");
 }
 
+std::vector<std::string> read_situations(Reader& reader, const YAML::Node& root) {
+  const YAML::Node list = root["situations"];
+  std::vector<std::string> names;
+  if (!list.IsSequence() || list.size() == 0) {
+    reader.complain(list, "situations", "a list of names is expected, such as [all]");
+  } else if (root["steps"].IsDefined() || root["random"].IsDefined()) {
+    reader.complain(list, "situations", "they inject their own faults, so the plan cannot have `steps` or `random`");
+  } else {
+    for (const YAML::Node& name : list) names.push_back(reader.text(name, "situations"));
+  }
+  return names;
+}
+
 }  // namespace
 
 Status settle_faults(Plan& plan, const YAML::Node& node, const std::string& origin) {
@@ -66,8 +79,9 @@ Result<PlanFile> parse_plan_file(std::string_view bytes, const std::string& orig
   PlanFile file{.plan = std::move(*plan), .text = document->text, .places = places_of(root, origin)};
   // Later checks look the position up under the original key.
   if (file.places.contains("guarantees")) file.places.emplace("promises", file.places.at("guarantees"));
-  file.needs_default_faults = !names_faults(file.plan) && file.plan.min_faults > 0;
   Reader reader(origin);
+  if (root["situations"].IsDefined()) file.situations = read_situations(reader, root);
+  file.needs_default_faults = !names_faults(file.plan) && file.situations.empty() && file.plan.min_faults > 0;
   if (root["workload"].IsDefined()) file.plan.workload = read_workload(reader, root["workload"]);
   if (root["cluster"].IsDefined()) file.plan.cluster = read_cluster(reader, root["cluster"]);
   if (root["app"].IsDefined()) file.app = reader.passthrough(root["app"], "app", Reader::Scalars::as_written);

@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "faults/plan/plan.h"
 #include "faults/plan/yaml_document.h"
@@ -18,6 +19,7 @@ struct PlanFile {
   Places places;              // also shows which keys the file has
   nlohmann::json app;         // the `app` section with every scalar as written; null if there is none
   nlohmann::json app_values;  // the same section with the numbers and booleans that those scalars spell
+  std::vector<std::string> situations;  // the harness knows their names, and injects their faults
   bool needs_default_faults = false;
 };
 

@@ -19,7 +19,7 @@ LAYERS = (
     "terminal checkout facts runs reports credentials",
     "toolchain testbed cli workers",
     "config throwaway balance lint __main__",
-    "layout api package injection",
+    "layout api package injection situations",
     "targets app fixtures",
     "trial conform bench",
     "simulation compare",

@@ -24,6 +24,7 @@ std::unexpected<Error> reject_key(const plan::PlanFile& file, const std::string&
 Status reject_unsupported(const plan::PlanFile& file) {
   const std::string cause = "it is not supported in a simulation; remove it, or use `ordeal run`";
   if (!file.app.is_null()) return reject_key(file, "app", cause);
+  if (!file.situations.empty()) return reject_key(file, "situations", cause);
   if (!file.plan.promises.empty() && file.plan.promises != "declared") return reject_key(file, "promises", cause);
   for (const auto& [key, value] : file.plan.workload.items())
     if (plan::simulation_ignores(key, value)) return reject_key(file, "workload." + key, cause);

@@ -1,5 +1,5 @@
 name: mixed
-description: Injects random kills, network partitions, pauses and clean restarts. This is the default plan.
+description: Injects random kills, network partitions, pauses and clean restarts. This is the default plan where `situations` does not apply.
 min_faults: 2
 random:
   start: 3s

@@ -72,7 +72,11 @@ class Campaign:
 
     def series(self, side: str, label: str) -> Series:
         words = [*self._common_options(), *sides.options_of(side)]
-        spec = options.resolve(self._parser.parse_args(words))
+        given = self._parser.parse_args(words)
+        spec = options.resolve(given)
+        if spec.situations and given.plan is None:  # the other side may not have that default
+            words += ["--plan", "mixed"]
+            spec = options.resolve(self._parser.parse_args(words))
         if spec.app and not spec.app["promise"]:
             raise usage("applications can be compared only against a stated guarantee", "add --promise, such as --promise at-least-once")
         target = targets.find(spec.target)(spec)

@@ -64,6 +64,8 @@ class Spec:
     clock_shift_s: float = 0  # how far the faults can move a clock
     explicit: list[str] = field(default_factory=list)  # `rf` and `min_isr`, if an option or the plan has set them
     topic_settings: dict[str, str] = field(default_factory=dict)  # those that --like has copied
+    situations: list[str] = field(default_factory=list)  # the situations and areas that the plan names
+    accepted_defects: list[str] = field(default_factory=list)
 
     @property
     def all_faults(self) -> list[str]:

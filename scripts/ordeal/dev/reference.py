@@ -9,6 +9,9 @@ from pathlib import Path
 from ordeal import paths
 from ordeal.app import properties as app_properties
 from ordeal.config import catalog
+from ordeal.situations import catalog as situations
+from ordeal.situations.outcomes import KNOWN_DEFECTS
+from ordeal.trial import situation_verdict
 
 TEMPLATES = Path(__file__).with_name("reference_pages")
 DIRECTORY = paths.ROOT / "docs" / "reference"
@@ -123,6 +126,9 @@ def pages(commands: list[Command]) -> dict[Path, str]:
         "plans": catalog.builtin_plans(),
         "areas": _property_areas(),
         "allowances": catalog.printed_table("ordeal-check", "--allowances"),
+        "situations": situations,
+        "situation_properties": situation_verdict.PROPERTIES,
+        "known_defects": KNOWN_DEFECTS,
         "app_properties": app_properties.ALL,
         "sets": json.loads(GUARANTEE_RULES.read_text(encoding="utf-8"))["sets"],
     }

@@ -13,6 +13,7 @@ from pathlib import Path
 from ordeal import layout
 from ordeal.errors import meant, usage
 from ordeal.kafka.primitives import Malformed, of_id
+from ordeal.situations.catalog import BROKER_SETTINGS
 from ordeal.targets import capabilities, kafka_files, kafka_metadata, zookeeper
 from ordeal.targets.base import Target, no_mutations
 from ordeal.targets.kafka_properties import broker_properties, properties, voters_of, write
@@ -22,7 +23,7 @@ from ordeal.terminal import Terminal
 # Kafka's own recommended flags but for the heap: three nodes have to live beside the clients.
 JVM = ("-server", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20", "-XX:InitiatingHeapOccupancyPercent=35",
        "-XX:+ExplicitGCInvokesConcurrent", "-XX:MaxInlineLevel=15", "-XX:+ExitOnOutOfMemoryError", "-Djava.awt.headless=true")
-LIGHT_LOAD = ("-XX:TieredStopAtLevel=1",)  # a script has little load, and the optimizing compiler would only delay its steps
+LIGHT_LOAD = ("-XX:TieredStopAtLevel=1",)  # the optimizing compiler would only delay the steps of scripts and situations
 METADATA_NODES_MIN = {ZOOKEEPER: 1, KRAFT: 0}  # also the default
 RECOMMENDED_HEAP = ("-Xms1g", "-Xmx1g")  # that of kafka-server-start.sh; benchmarks use it
 SIGTERM_EXIT = 143  # how a JVM leaves that was asked to: an orderly stop
@@ -87,7 +88,10 @@ class KafkaBroker(Target):
                 raise usage(f"--upgrade-to {upgrade}: the brokers already start with that build")
         self._choose_mode(given.get("kafka_mode"))
         self._fit(terminal)
-        refuse_unknown(self.spec.settings, set().union(*(build.names() for build in self.builds)), self.title)
+        known = set().union(*(build.names() for build in self.builds))
+        for name in BROKER_SETTINGS.keys() - known if self.spec.situations else ():
+            self.spec.settings.pop(name, None)
+        refuse_unknown(self.spec.settings, known, self.title)
         for build in self.builds:
             kafka_files.ensure_archive(build, terminal)
 
@@ -163,7 +167,7 @@ class KafkaBroker(Target):
         folder = self.folder(run, node)
         if self.mode == ZOOKEEPER and node in self.metadata_nodes():
             return [build.java, *zookeeper.JVM, *build.jvm_options, zookeeper.MAIN_CLASS, str(folder / "zoo.cfg")]
-        argv = [build.java, *(RECOMMENDED_HEAP if self.benchmarked else [f"-Xmx{self.heap}"]), *JVM, *(LIGHT_LOAD if self.spec.script else ()), *build.jvm_options, "kafka.Kafka", str(folder / "server.properties")]
+        argv = [build.java, *(RECOMMENDED_HEAP if self.benchmarked else [f"-Xmx{self.heap}"]), *JVM, *(LIGHT_LOAD if self.spec.script or self.spec.situations else ()), *build.jvm_options, "kafka.Kafka", str(folder / "server.properties")]
         first = zookeeper.await_session_expiry(run, node) if self.mode == ZOOKEEPER else self._format_if_wiped(run, node)
         return ["sh", "-ec", f'{first}; exec "$@"', "sh", *argv] if first else argv
 

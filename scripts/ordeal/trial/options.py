@@ -21,7 +21,7 @@ from ordeal.errors import USAGE, OrdealError, meant, usage
 from ordeal.injection import command, security
 from ordeal.targets import consent
 from ordeal.targets.external import ExternalCluster
-from ordeal.trial import availability, until_checked
+from ordeal.trial import availability, situation_options, until_checked
 
 CLUSTER_PROMISES = ("declared", "durable", "ordered", "idempotent", "exactly-once", "client")
 PROMISES = (*CLUSTER_PROMISES, *declaration.PROMISES[1:])
@@ -45,7 +45,7 @@ def add_trial_options(p) -> None:
     p.add_argument("--time", metavar="T", help=f"how long the workload and the faults run, such as 90s or 2m (default {DEFAULTS['time']})")
     p.add_argument("--until-checked", nargs="?", const="", metavar="PROPERTY,...", help="end the workload once the plan is done and there is evidence for "
                         "every guarantee that a PASS needs, and for these properties; --time is then an upper limit")
-    p.add_argument("--plan", metavar="FILE|NAME", help="the fault plan: a file, or a name from `./ordeal plans` (default mixed, or app with --app)")
+    p.add_argument("--plan", metavar="FILE|NAME", help="the fault plan: a file, or a name from `./ordeal plans` (default situations where it applies, app with --app, and otherwise mixed)")
     p.add_argument("--nodes", "--brokers", type=int, metavar="N", help=f"the number of brokers, 1 to {MAX_NODES} (default {DEFAULTS['nodes']})")
     p.add_argument("--acks", choices=("0", "1", "all"), help=f"the producers' acks setting (default {DEFAULTS['acks']})")
     p.add_argument("--idempotence", dest="idempotence", action="store_true", default=None, help="enable idempotent producers (default)")
@@ -77,6 +77,7 @@ def add_trial_options(p) -> None:
     p.add_argument("--mutate", action="append", default=[], metavar="NAME", help="enable a mutation, which injects a known bug into every broker, or into the clients (cli.*, with --client "
                         "native); can be repeated")
     p.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", dest="settings", help="set a broker setting, by its Kafka name; can be repeated")
+    situation_options.add_options(p)
     p.add_argument("--fail-fast", action="store_true", help="stop the workload at the first definite violation; the full check still runs")
     p.add_argument("--keep", action="store_true", help="keep the brokers' data even if the trial passes")
     p.add_argument("--out", metavar="DIR", help="the run directory (default runs/<time>-<name>)")
@@ -186,6 +187,7 @@ def resolve(arguments) -> Spec:
         spec.idempotence = False  # as Kafka's own clients do: idempotence needs acks=all and yields when only acks is given
     if arguments.until_checked is not None:
         spec.until_checked, spec.steps = until_checked.properties_of(arguments.until_checked, spec), [step["id"] for step in plan.get("steps", [])]
+    situation_options.apply(spec, arguments, source)
     _check(spec, arguments)
     if not scenario:
         _reject_ignored(spec, arguments, source)

@@ -25,6 +25,7 @@ from ordeal.trial import app_baseline, availability, document, effective, failfa
 from ordeal.trial.app_phases import AppPhases
 from ordeal.trial.client_hosts import ORDERS, ClientHosts
 from ordeal.trial.monitor import Monitor
+from ordeal.trial.situation_phases import SituationPhases, setup_plan
 from ordeal.trial.until_checked import UntilChecked
 
 TICK_S = 0.2
@@ -57,6 +58,7 @@ class Trial:
         self.clients = ClientHosts(self.target, self.folder, self.monitor, workload_hosts, script_hosts, client_env)
         self.app = app_phases(self.target, self.folder, self.run_id, self.monitor, terminal) if spec.app else None
         self._live_check: failfast.Watch | None = None
+        self._situations: SituationPhases | None = None
         self._upgraded: dict[int, list[str]] = {}  # the command lines of the second build
         self._watchers: list[dict[str, Any]] = []
 
@@ -88,13 +90,14 @@ class Trial:
             self.unmet += self.monitor.unmet()
             if self.app:
                 self.app.end(unhealthy)
-            self._drain()
+            self._drain(unhealthy)
             self._stop()
         except Refused as refused:
             raise OrdealError(f"the nemesis rejected a command: {refused}", "./ordeal doctor") from refused
         finally:
+            parts = (self._live_check, self._situations, self.monitor, self.app, *self.target.injectors, self.target)
             with contextlib.ExitStack() as closing:  # one part's failure must not leave the cluster unrestored
-                for part in filter(None, reversed((self._live_check, self.monitor, self.app, *self.target.injectors, self.target))):
+                for part in filter(None, reversed(parts)):
                     closing.callback(part.close)
             runs.point_latest(self.folder)
         if self.target.unrestored:
@@ -167,7 +170,7 @@ class Trial:
             "faults": str(self.folder / "faults.jsonl"),
             "network": target.network,
             "quorum": target.quorum,
-            "plan": s.plan_text,
+            "plan": setup_plan() if s.situations else s.plan_text,
             **({"scenario": s.script["text"]} if s.script else {}),
             "partitions": {topic["name"]: topic.get("partitions", TOPIC_PARTITIONS) for topic in topics},
             **machines.setup_fields(target, self.folder, self.clients, self.app.instances if self.app else None),
@@ -225,9 +228,15 @@ class Trial:
             extended = any(injector.extends_trial() for injector in self.target.injectors)
             return extended or (now - began < s.time_s and not (goal and goal.reached()))
 
-        while has_time(now := time.monotonic()) and not (check and check.alarmed()) and not (script and script.done()):
+        def alarm() -> str:
+            return "" if not check else check.words() if check.alarmed() else self._situations.journal.alarm if self._situations else ""
+
+        while has_time(now := time.monotonic()) and not alarm() and not (script and script.done()):
             self.monitor.tick()
-            self.terminal.live("drive", f"{clock(now - began)}  {self.app.line() if self.app else live.line(now)}", live.below(now))
+            reached = f" · {self._situations.line()}" if self._situations else ""
+            self.terminal.live(
+                "drive", f"{clock(now - began)}  {self.app.line() if self.app else live.line(now)}{reached}", live.below(now)
+            )
             time.sleep(TICK_S)
         self.monitor.tick()
         took, ok = time.monotonic() - began, live.total("ok")
@@ -237,8 +246,8 @@ class Trial:
             self.time_s = round(took, 1)
             state = f"ended while waiting for {goal.waiting_for}" if goal.waiting_for else "sufficient, and the plan is done"
             self.terminal.phase("evidence", state)
-        if check and check.alarm:
-            self.terminal.phase("alarm", f"{check.words()}; stopping the workload")
+        if alarm():
+            self.terminal.phase("alarm", f"{alarm()}; stopping the workload")
         if script:
             self._end_script(script)
 
@@ -255,6 +264,8 @@ class Trial:
             self.monitor.nemesis.call("plan.start", plan=s.plan_text, seed=s.seed, time=f"{round(s.time_s * 1000)}ms", states=states)
         except Refused as refused:
             raise usage(f"plan {s.plan_name}: {refused}", "docs/formats/plan.md describes the format") from refused
+        if s.situations:
+            self._situations = SituationPhases(self.target, self.folder, self.monitor, self.terminal)
 
     def _start_script(self) -> Pending:
         """The reply arrives when the script has ended."""
@@ -274,6 +285,8 @@ class Trial:
     def _heal(self) -> str:
         """Heals every fault and waits for the cluster. Returns why it is not healthy, or an empty string."""
         self.phases["heal"] = time.monotonic_ns()
+        if self._situations:
+            self._situations.stop_faults()
         pending = self.monitor.nemesis.send("script.stop" if self.spec.script else "plan.stop")
         reply = self.monitor.wait_while(pending, "heal", "healing active faults", max(self.target.converge_s, self.target.start_s) + 10)
         self.unmet += reply.get("unproven", [])
@@ -319,10 +332,12 @@ class Trial:
             if time.monotonic() >= deadline:
                 raise Refused("no response from " + ", ".join(f"n{n}" for n in silent))
 
-    def _drain(self) -> None:
+    def _drain(self, unhealthy: str) -> None:
         s = self.spec
         self.phases["drain"] = time.monotonic_ns()
         self.unmet += self.clients.stop()
+        if self._situations:
+            self._situations.finish(healthy=not unhealthy)
         if effective.settings(s, self.read_back).get("log.retention.acts"):  # retention must not delete segments during the final read
             self.monitor.sleep(1 + min(10, int(s.settings.get("log.retention.check.interval.ms", 0)) / 500))
         audited = self.clients.audit()

@@ -13,7 +13,7 @@ from ordeal.app.evidence import Evidence
 from ordeal.errors import HARNESS, USAGE, VERDICT_CODES, OrdealError, usage
 from ordeal.reports.files import unlinked
 from ordeal.terminal import Terminal, seconds
-from ordeal.trial import availability
+from ordeal.trial import availability, situation_verdict
 from ordeal.trial.outcome import demote
 
 COLOURS = {"pass": "green", "fail": "red", "unknown": "yellow"}
@@ -34,9 +34,12 @@ def judge(folder: Path, promise: str | None = None) -> int:
         raise usage(f"--promise {promise} applies to an application, but this trial ran without one", "./ordeal run --app COMMAND")
     _migrate(folder)
     found = _with_application(folder, None if app_promise else promise, app_promise) if has_app else of_cluster(folder, promise)
-    for name, why in unchecked(found, _until_checked(folder)).items():
+    for name, why in unchecked(found, _names(folder, "until_checked")).items():
         if (reason := f"{name} was not checked: {why}") not in found["reasons"]:
             demote(found, "unknown", reason)
+    if _names(folder, "situations"):
+        faults = json.loads((folder / "aggregates.json").read_bytes())["faults"]
+        situation_verdict.apply(found, folder, _names(folder, "accepted_defects"), faults)
     if limit_s := _limit_s(folder):
         availability.apply_limit(found, availability_of(folder), limit_s)
     if notes := _of_trial(folder, "notes"):
@@ -65,10 +68,10 @@ def _option(folder: Path, name: str, default: object):
     return spec.get(name, default) if isinstance(spec, dict) else default
 
 
-def _until_checked(folder: Path) -> list[str]:
-    names = _option(folder, "until_checked", None) or []
+def _names(folder: Path, option: str) -> list[str]:
+    names = _option(folder, option, None) or []
     if not isinstance(names, list) or not all(isinstance(name, str) for name in names):
-        raise OrdealError(f"{paths.shown(folder / 'trial.json')}: spec.until_checked is not a list of properties")
+        raise OrdealError(f"{paths.shown(folder / 'trial.json')}: spec.{option} is not a list of names")
     return names
 
 
@@ -190,6 +193,7 @@ def _details(kind: str, verdict: dict) -> list[str]:
     if kind == "pass" and "app" not in (verdict.get("counts") or {}) and (protected := verdict.get("protection", {}).get("sentence")):
         lines.append(protected)
     lines += [f"not checked: {', '.join(names)} ({why})" for why, names in not_checked(verdict.get("properties", [])).items()]
+    lines += [situation_verdict.reached_line(verdict)] if "situations" in verdict else []
     if app := (verdict.get("counts") or {}).get("app"):
         lost, doubled, reordered = app_tally(verdict)
         return [*lines, f"{app['inputs']:,} inputs · {app['outputs']:,} outputs · lost {lost} · duplicated {doubled} · reordered {reordered}"]

@@ -46,8 +46,8 @@ def test_a_simulation_adds_partitions_and_removes_a_broker(tmp_path):
     assert json.loads((run / "verdict.json").read_text())["counts"]["partitions_drained"] == 4
 
 
-def test_every_built_in_plan_but_those_of_programs_and_zookeeper_can_be_simulated():
-    for name in set(plans.names()) - {"app", "app-commits", "zookeeper"}:
+def test_every_built_in_plan_but_those_of_programs_situations_and_zookeeper_can_be_simulated():
+    for name in set(plans.names()) - {"app", "app-commits", "situations", "zookeeper"}:
         done = subprocess.run([paths.binary("ordeal-sim"), "--plan", name, "--show-world"], capture_output=True, text=True)
         assert done.returncode == 0, told(done)
 
@@ -56,6 +56,7 @@ def test_every_built_in_plan_but_those_of_programs_and_zookeeper_can_be_simulate
     ("option", "text", "arguments", "message"),
     [
         ("--plan", "app: {command: x}", (), "p.yaml:1:1: app: it is not supported in a simulation"),
+        ("--plan", "situations: [all]", (), "p.yaml:1:1: situations: it is not supported in a simulation"),
         ("--plan", "promises: durable", (), "p.yaml:1:1: promises: it is not supported in a simulation"),
         ("--plan", "workload:\n  client: java", (), "p.yaml:2:3: workload.client: it is not supported in a simulation"),
         ("--plan", "workload:\n  name: full", (), "p.yaml:2:3: workload.name: the simulator has no workload 'full'"),

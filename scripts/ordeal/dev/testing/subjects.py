@@ -38,6 +38,7 @@ SUBJECTS = {
     "*planted* *check* *run_directories*": "checker/",
     "*released* *upgrade*": "broker/log/ broker/meta/ broker/coord/ checker/evidence/ workloads/history/",
     "*secur*": f"broker/security/ broker/server/authorization/ broker/real/ {PYTHON}credentials.py {PYTHON}injection/",
+    "*situations*": f"broker/ {PYTHON}situations/ {PYTHON}trial/situation_",
     "*trials.py": f"{PYTHON}trial/",
 }
 

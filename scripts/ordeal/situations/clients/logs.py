@@ -1,0 +1,169 @@
+"""Writes batches to one partition, and reads them as a consumer does."""
+
+import itertools
+import time
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any, NamedTuple
+
+from ordeal.kafka import batches, codec
+from ordeal.kafka.error_codes import Error
+from ordeal.situations.cluster import Partition
+from ordeal.situations.episode import Episode, Reply
+from ordeal.situations.outcomes import NotReached, Violation, require
+
+Batch = dict[str, Any]  # as ordeal.kafka.batches describes it
+ABORT_MARKER = "hex:00000000"
+FILLER = "filler"  # the key of records that only move the end of the log
+EARLIEST = -2
+COMPACTED = {"cleanup.policy": "compact", "segment.ms": 100, "min.cleanable.dirty.ratio": 0, "delete.retention.ms": 100}
+
+
+class Record(NamedTuple):
+    offset: int
+    key: str
+    value: str | None
+
+
+def batch_of(entries: Mapping[str, str | None], **header: object) -> Batch:
+    records = [{"Key": key, "Value": value} for key, value in entries.items()]
+    return {"Records": records, "BaseTimestamp": int(time.time() * 1000), **header}
+
+
+def keys_of(*written: Batch) -> list[str]:
+    return [record["Key"] for batch in written for record in batch["Records"]]
+
+
+def offset_of(produced: Reply) -> int:
+    return int(produced.ok()["Responses"][0]["PartitionResponses"][0]["BaseOffset"])
+
+
+def complete_batches(fetched: codec.Values) -> list[Batch]:
+    found = [batch for batch in fetched["Records"] or () if "Incomplete" not in batch]
+    for batch in found:
+        require(batch["Sound"], "corrupt-value", f"the batch at offset {batch['BaseOffset']} does not match its checksum")
+    return found
+
+
+def delivered(fetched: codec.Values) -> Iterator[Record]:
+    """Yields the records of one partition's fetch response that a consumer passes on."""
+    listed = sorted((row["FirstOffset"], row["ProducerId"]) for row in fetched["AbortedTransactions"] or ())
+    aborted = set()
+    for batch in complete_batches(fetched):
+        while listed and listed[0][0] <= batch["BaseOffset"] + batch["LastOffsetDelta"]:
+            aborted.add(listed.pop(0)[1])
+        if batch["Attributes"] & batches.CONTROL:
+            if keys_of(batch) == [ABORT_MARKER]:
+                aborted.discard(batch["ProducerId"])
+        elif not (batch["Attributes"] & batches.TRANSACTIONAL and batch["ProducerId"] in aborted):
+            yield from (Record(batch["BaseOffset"] + one["OffsetDelta"], one["Key"], one["Value"]) for one in batch["Records"])
+
+
+class Log:
+    """The part of a partition that one episode writes."""
+
+    def __init__(self, episode: Episode, at: Partition):
+        self.at = at
+        self._episode = episode
+        self._numbers = itertools.count(1)
+        self.end = 0  # all acknowledged records are below it
+        self.start = self.fill()
+
+    def new_entries(self) -> dict[str, str]:
+        keys = [f"p{self.at.number}r{next(self._numbers)}" for _ in range(self._episode.random.randint(1, 3))]
+        return dict.fromkeys(keys, self._episode.name)
+
+    def produce(
+        self, batch: Batch, transactional_id: str | None = None, version: int | None = None, attempts: int = 0, node: int = 0
+    ) -> Reply:
+        topics = [{"Name": self.at.topic, "PartitionData": [{"Index": self.at.number, "Records": batch}]}]
+        request = {"TransactionalId": transactional_id, "Acks": -1, "TimeoutMs": 2000, "TopicData": topics}
+        sender = (
+            " as producer {ProducerId}, epoch {ProducerEpoch}, sequence {BaseSequence}".format(**batch) if "ProducerId" in batch else ""
+        )
+        reply = self._episode.call(node or self.at, "Produce", request, f"write {', '.join(keys_of(batch))}{sender}", version, attempts)
+        if not reply.error:
+            self.end = max(self.end, offset_of(reply) + len(batch["Records"]))
+        return reply
+
+    def fill(self) -> int:
+        """Appends a record that reads ignore, and returns its offset."""
+        end, offset = self.end, offset_of(self.produce(batch_of({FILLER: ""})))
+        require(offset >= end, "inconsistent-offsets", f"{self.at} assigned offset {offset} after it had acknowledged {end - 1}")
+        return offset
+
+    def fetch(self, offset: int, max_bytes: int = 1 << 20, **fields: object) -> codec.Values:
+        partitions = [{"Partition": self.at.number, "FetchOffset": offset, "PartitionMaxBytes": max_bytes}]
+        request = {"IsolationLevel": 1, "Topics": [{"Topic": self.at.topic, "Partitions": partitions}], **fields}
+        reply = self._episode.call(self.at, "Fetch", request, f"fetch {self.at} at offset {offset}")
+        response = reply.body if reply.error == Error.OFFSET_OUT_OF_RANGE else reply.ok()
+        fetched: codec.Values = response["Responses"][0]["Partitions"][0]
+        if not fetched["Records"]:  # a replica that no longer leads may be behind
+            self._episode.cluster.roles(self.at)
+        return fetched
+
+    def read(self, start: int | None = None, defect: str = "") -> list[Record]:
+        """Returns the committed records, up to one that is appended first, so that the result cannot be stale."""
+        position, last, blocked = self.start if start is None else start, self.fill(), False
+        found: list[Record] = []
+
+        def read_on() -> bool:
+            nonlocal position, blocked
+            while position <= last:
+                fetched = self.fetch(position, self._episode.random.choice((200, 1 << 20)))
+                end = max((batch["BaseOffset"] + batch["LastOffsetDelta"] + 1 for batch in complete_batches(fetched)), default=0)
+                if end <= position:
+                    blocked = fetched["HighWatermark"] > position >= fetched["LastStableOffset"]
+                    return False
+                found.extend(record for record in delivered(fetched) if record.offset >= position and record.key != FILLER)
+                position = end
+            return True
+
+        try:
+            self._episode.until(read_on, TimeoutError())
+        except TimeoutError:
+            text = f"a reader of {self.at} cannot get past offset {position}, although every transaction has ended"
+            raise Violation("hanging-transaction" if blocked else "stalled", text, defect) from None
+        return found
+
+    def expect(self, keys: Sequence[str], missing: str = "lost-write", unexpected: str = "aborted-read", start: int | None = None) -> None:
+        """Requires that a consumer reads exactly these records, in this order."""
+        found = [record.key for record in self.read(start)]
+        for violated, problem, affected in (
+            (missing, "lacks", [key for key in keys if key not in found]),
+            (unexpected, "must not deliver", [key for key in found if key not in keys]),
+            ("duplicate", "has duplicates of", [key for key, count in Counter(found).items() if count > 1]),
+            ("nonmonotonic-send", "has reordered", [key for key, other in zip(keys, found) if key != other]),
+        ):
+            require(not affected, violated, f"{self.at} {problem} {', '.join(affected[:6])}")
+
+    def epoch_of(self, offset: int) -> int:
+        """Returns the leader epoch of an acknowledged record."""
+        found = self._episode.until(lambda: complete_batches(self.fetch(offset, 1)), NotReached("an acknowledged record was not served"))
+        return int(found[0]["PartitionLeaderEpoch"])
+
+    def list_offset(self, timestamp: int) -> int:
+        topics = [{"Name": self.at.topic, "Partitions": [{"PartitionIndex": self.at.number, "Timestamp": timestamp}]}]
+        reply = self._episode.call(self.at, "ListOffsets", {"ReplicaId": -1, "Topics": topics}, f"list the offset of time {timestamp}")
+        return int(reply.ok()["Topics"][0]["Partitions"][0]["Offset"])
+
+    def delete_records(self, below: int) -> None:
+        topics = [{"Name": self.at.topic, "Partitions": [{"PartitionIndex": self.at.number, "Offset": below}]}]
+        self._episode.call(self.at, "DeleteRecords", {"Topics": topics, "TimeoutMs": 2000}, f"delete the records below {below}").ok()
+        self.start = below
+
+    def compact(self, offset: int | None = None) -> None:
+        """Keeps writing until the leader has removed the record at that offset, or else has compacted all current records."""
+        removed = self.fill() if offset is None else offset
+
+        def is_removed() -> bool:
+            self.fill()
+            fetched = self.fetch(removed, 1, IsolationLevel=0)
+            return bool(complete_batches(fetched)) and all(record.offset != removed for record in delivered(fetched))
+
+        self._episode.until(is_removed, NotReached("the log was not compacted"))
+        self._episode.note(f"compaction has removed offset {removed}")
+
+
+def logs(episode: Episode, count: int = 1, settings: Mapping[str, object] | None = None, replicas: int = 3) -> list[Log]:
+    return [Log(episode, at) for at in episode.topic(count, settings, replicas)]

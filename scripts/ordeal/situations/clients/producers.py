@@ -1,0 +1,101 @@
+"""An idempotent and a transactional producer."""
+
+import copy
+from collections import Counter
+from collections.abc import Mapping
+from typing import Self
+
+from ordeal.kafka.error_codes import Error
+from ordeal.situations.clients.groups import Group, Member
+from ordeal.situations.clients.logs import Batch, Log, batch_of
+from ordeal.situations.cluster import Partition
+from ordeal.situations.episode import Coordinator, Episode, Reply
+from ordeal.situations.outcomes import require
+
+VERSION_2 = {"Produce": 12, "EndTxn": 5, "TxnOffsetCommit": 5}  # the requests of KIP-890
+ZOMBIE_ATTEMPTS = 12  # a broker need not ever give a stale request a final response
+
+
+class Producer:
+    def __init__(self, episode: Episode, coordinator: Coordinator | None = None, timeout_ms: int = 0):
+        request = {"TransactionalId": coordinator and coordinator.key, "TransactionTimeoutMs": timeout_ms}
+        response = episode.call(
+            coordinator, "InitProducerId", request, f"initialize {coordinator.key if coordinator else 'a producer'}"
+        ).ok()
+        self.id, self.epoch = response["ProducerId"], response["ProducerEpoch"]
+        self.sequences: Counter[Partition] = Counter()
+        self._episode = episode
+
+    def batch(self, log: Log, entries: Mapping[str, str | None] | None = None) -> Batch:
+        """Returns the next batch for the partition, without sending it."""
+        made = batch_of(entries or log.new_entries(), ProducerId=self.id, ProducerEpoch=self.epoch, BaseSequence=self.sequences[log.at])
+        self.sequences[log.at] += len(made["Records"])
+        return made
+
+    def send(self, log: Log, batch: Batch) -> Reply:
+        return log.produce(batch)
+
+    def write(self, log: Log, batch: Batch | None = None) -> Batch:
+        """Sends a batch that is next in sequence."""
+        batch = batch or self.batch(log)
+        reply = self.send(log, batch)
+        require(reply.error != Error.OUT_OF_ORDER_SEQUENCE_NUMBER, "broken-sequence", f"a batch in sequence was rejected ({reply})")
+        reply.ok()
+        return batch
+
+    def bump_epoch(self) -> None:
+        self.epoch += 1
+        self.sequences = Counter()
+
+
+class Transactional(Producer):
+    def __init__(self, episode: Episode, name: str = "a", timeout_ms: int = 0):
+        self.coordinator = Coordinator(f"{episode.name}.{name}", 1)
+        super().__init__(episode, self.coordinator, timeout_ms or 120_000 * episode.cluster.patience)
+        self._versions = VERSION_2 if episode.transaction_version == 2 else {}
+        self._added: frozenset[Partition] = frozenset()
+        self._attempts = 0
+
+    def zombie(self) -> Self:
+        """Returns a producer whose requests are those that this one would send now, however late they arrive."""
+        found = copy.copy(self)
+        found.sequences, found._attempts = self.sequences.copy(), ZOMBIE_ATTEMPTS
+        return found
+
+    def _call(self, api: str, what: str, fields: Mapping[str, object], to: Coordinator | None = None, prefix: str = "") -> Reply:
+        request = {"TransactionalId": self.coordinator.key, "ProducerId": self.id, "ProducerEpoch": self.epoch, **fields}
+        request = {prefix + name: value for name, value in request.items()}
+        what = f"{what} as producer {self.id}, epoch {self.epoch}"
+        return self._episode.call(to or self.coordinator, api, request, what, self._versions.get(api), self._attempts)
+
+    def add(self, log: Log) -> Reply | None:
+        """Adds the partition to the transaction, if the protocol needs that. Returns the reply if it is an error."""
+        if not self._versions and log.at not in self._added:
+            topics = [{"Name": log.at.topic, "Partitions": [log.at.number]}]
+            reply = self._call("AddPartitionsToTxn", f"add {log.at}", {"Topics": topics}, prefix="V3AndBelow")
+            if reply.error:
+                return reply
+            self._added |= {log.at}
+        return None
+
+    def send(self, log: Log, batch: Batch) -> Reply:
+        transactional = batch | {"Transactional": True}
+        return self.add(log) or log.produce(transactional, self.coordinator.key, self._versions.get("Produce"), self._attempts)
+
+    def stage(self, group: Group, offset: int, member: Member | None = None) -> Reply:
+        if not self._versions and (reply := self._call("AddOffsetsToTxn", "add the group", {"GroupId": group.coordinator.key})).error:
+            return reply
+        return self._call("TxnOffsetCommit", f"stage offset {offset}", group.commit_fields(offset, member), group.coordinator)
+
+    def end(self, commit: bool) -> Reply:
+        reply = self._call("EndTxn", "commit" if commit else "abort", {"Committed": commit})
+        if not reply.error:
+            self._added = frozenset()
+            if self._versions and (reply.body["ProducerId"], reply.body["ProducerEpoch"]) != (self.id, self.epoch):
+                self.id, self.epoch, self.sequences = reply.body["ProducerId"], reply.body["ProducerEpoch"], Counter()
+        return reply
+
+    def state(self) -> str:
+        request = {"TransactionalIds": [self.coordinator.key]}
+        reply = self._episode.call(self.coordinator, "DescribeTransactions", request, f"describe {self.coordinator.key}")
+        return str(reply.ok()["TransactionStates"][0]["TransactionState"])

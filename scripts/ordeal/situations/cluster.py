@@ -1,0 +1,188 @@
+"""The cluster as a client sees it: connections, API versions, metadata, and the requests that move leaders and replicas."""
+
+import contextlib
+import random
+import threading
+import time
+from collections import Counter, defaultdict
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from typing import Any, NamedTuple
+
+from ordeal.kafka import codec, schema
+from ordeal.kafka.admin import Dial, Endpoint
+from ordeal.kafka.connection import Connection, Disconnected, NoResponse, offered_apis
+from ordeal.kafka.error_codes import Error
+from ordeal.kafka.primitives import Malformed
+from ordeal.kafka.security import LoginFailed
+from ordeal.situations.outcomes import NotReached, NoValidResponse, Unsupported
+
+TIMEOUT_S = 20  # longer than any pause, so that a request is almost never left in flight
+METADATA_AGE_S = 0.03
+# Later versions replace topic names by ids, batch their keys, or select version 2 of the transaction protocol.
+NEWEST = {"Produce": 11, "Fetch": 12, "OffsetCommit": 9, "OffsetFetch": 7, "FindCoordinator": 3, "AddPartitionsToTxn": 3, "EndTxn": 4,
+          "TxnOffsetCommit": 4, "InitProducerId": 5, "LeaveGroup": 2, "ApiVersions": 3, "ListOffsets": 7}  # fmt: skip
+
+
+class Partition(NamedTuple):
+    topic: str
+    number: int
+
+    def __str__(self) -> str:
+        return f"{self.topic}/{self.number}"
+
+
+class Roles(NamedTuple):
+    leader: int = -1
+    epoch: int = -1  # brokers before Kafka 2.1 do not report it
+    replicas: Sequence[int] = ()
+    isr: Sequence[int] = ()
+
+
+class Cluster:
+    """It is thread-safe. The director and its rounds record here what they do to the brokers."""
+
+    def __init__(self, brokers: Mapping[int, Endpoint], dial: Dial, patience: int):
+        self.nodes = sorted(brokers)
+        self.patience = patience  # the factor by which this broker's timeouts are longer than those of Ordeal's
+        self.absent: frozenset[int] = frozenset()  # down, paused or isolated, so their metadata may be stale
+        self.failures_begun = self.failures_ended = 0
+        self.restarts: Counter[int] = Counter()
+        self.calm_since: float | None = None  # when the cluster had recovered from the last fault of the trial
+        self.faults_over = threading.Event()
+        self.closed = threading.Event()
+        self.topic_ids: dict[str, str] = {}
+        self.in_use: dict[str, set[Partition]] = {}  # by episode: the partitions whose leaders may be moved at any time
+        self._brokers, self._dial = brokers, dial
+        self._idle: dict[int, list[Connection]] = defaultdict(list)
+        self._topics: dict[str, dict[int, Roles]] = defaultdict(dict)
+        self._refreshed: dict[str, float] = defaultdict(float)
+        self._controller = self.nodes[0]
+        self._lock = threading.Lock()
+        self._apis = offered_apis(lambda: dial(brokers[self.nodes[0]], TIMEOUT_S), f"broker n{self.nodes[0]}")
+        response = self.call(self.nodes[0], "ApiVersions", {"ClientSoftwareName": "ordeal", "ClientSoftwareVersion": "1"})
+        self.features = {row["Name"]: row["MaxVersionLevel"] for row in response.get("FinalizedFeatures", ())}
+
+    def close(self) -> None:
+        self.closed.set()
+        for node in self.nodes:
+            self._disconnect(node)
+
+    def watch_failures(self) -> Callable[[], bool]:
+        """Returns a function that reports whether any broker has been down, paused or isolated at some time since now."""
+        ended = self.failures_ended
+        return lambda: self.failures_begun > ended
+
+    @contextlib.contextmanager
+    def failing(self, *absent: int) -> Iterator[None]:
+        self.failures_begun += 1
+        self.absent |= set(absent)
+        try:
+            yield
+        finally:
+            self.absent -= set(absent)
+            self.failures_ended += 1
+
+    def version(self, name: str) -> int:
+        """Returns the version that requests use by default, or -1."""
+        api = schema.find(name)
+        offered = self._apis.get(api.key, schema.NONE)
+        return max((one for one in api.versions if one in offered and one <= NEWEST.get(name, one)), default=-1)
+
+    def need(self, name: str, version: int = 0) -> None:
+        if self.version(name) < version:
+            raise Unsupported(f"the brokers do not support {name}{f' version {version}' if version else ''}")
+
+    def call(self, node: int, name: str, request: codec.Values, version: int | None = None) -> codec.Values:
+        """Sends one request. A failed connection gives a response that has only the error NETWORK_EXCEPTION."""
+        self.need(name)
+        if self.closed.is_set():
+            raise NotReached("the trial ended")
+        if node not in self._brokers:
+            return {"ErrorCode": Error.LEADER_NOT_AVAILABLE}
+        api, version = schema.find(name), self.version(name) if version is None else version
+        body = codec.encode(api.request, version, request)
+        with self._lock:
+            connection = self._idle[node].pop() if self._idle[node] else None
+        try:
+            with contextlib.ExitStack() as on_error:
+                connection = connection or Connection(self._dial(self._brokers[node], TIMEOUT_S))
+                on_error.callback(connection.close)
+                connection.send(api, version, body)
+                response = connection.receive(TIMEOUT_S * self.patience)
+                on_error.pop_all()
+        except (OSError, Disconnected, LoginFailed):
+            self._disconnect(node)
+            return {"ErrorCode": Error.NETWORK_EXCEPTION}
+        except (NoResponse, Malformed) as error:
+            raise NoValidResponse(f"n{node} sent no valid response to {name}: {error}") from error
+        with self._lock:
+            self._idle[node].append(connection)
+        return response
+
+    def _disconnect(self, node: int) -> None:
+        with self._lock:
+            idle = self._idle.pop(node, [])
+        for connection in idle:
+            connection.close()
+
+    def any_node(self) -> int:
+        return random.choice([node for node in self.nodes if node not in self.absent] or self.nodes)
+
+    def controller(self) -> int:
+        """With ZooKeeper, only the controller takes administrative requests. Other brokers forward them, and name any node."""
+        return self.any_node() if self._controller in self.absent or self._controller not in self._brokers else self._controller
+
+    def metadata(self, node: int, topic: str) -> dict[int, Roles]:
+        """Returns the roles in each partition according to one broker."""
+        names = [{"Name": topic}] if self.version("Metadata") >= 4 else None  # an older version would create the topic
+        response = self.call(node, "Metadata", {"Topics": names, "AllowAutoTopicCreation": False})
+        self._controller = response.get("ControllerId", self._controller)
+        for row in response.get("Topics", ()):
+            if row["Name"] == topic and row["Partitions"]:
+                self.topic_ids[topic] = row.get("TopicId", "")
+                return {
+                    one["PartitionIndex"]: Roles(one["LeaderId"], one.get("LeaderEpoch", -1), one["ReplicaNodes"], one["IsrNodes"])
+                    for one in row["Partitions"]
+                }
+        return {}
+
+    def partitions(self, topic: str, refresh: bool = True) -> dict[int, Roles]:
+        """Returns the newest roles that any broker has reported. Leader epochs never decrease."""
+        if not self._topics[topic] or (refresh and time.monotonic() - self._refreshed[topic] > METADATA_AGE_S):
+            self._refreshed[topic] = time.monotonic()
+            seen = self.metadata(self.any_node(), topic)
+            with self._lock:
+                known = self._topics[topic]
+                self._topics[topic] = known | {n: roles for n, roles in seen.items() if roles.epoch >= known.get(n, roles).epoch}
+        return self._topics[topic]
+
+    def roles(self, at: Partition, refresh: bool = True) -> Roles:
+        return self.partitions(at.topic, refresh).get(at.number, Roles())
+
+    @property
+    def elects(self) -> bool:
+        """Whether a request can make any in-sync replica the leader."""
+        return min(self.version("AlterPartitionReassignments"), self.version("ElectLeaders")) >= 0
+
+    def reassign(self, replicas: Mapping[Partition, Sequence[int] | None]) -> None:
+        """None cancels a reassignment. The metadata shows whether a request has taken effect."""
+        rows = _by_topic((at, {"PartitionIndex": at.number, "Replicas": nodes and list(nodes)}) for at, nodes in replicas.items())
+        topics = [{"Name": topic, "Partitions": partitions} for topic, partitions in rows.items()]
+        self.call(self.controller(), "AlterPartitionReassignments", {"TimeoutMs": 1000 * self.patience, "Topics": topics})
+
+    def elect(self, leaders: Mapping[Partition, int]) -> None:
+        """Makes each node the preferred replica, and requests a clean election."""
+        self.reassign({at: sorted(self.roles(at, False).replicas, key=leader.__ne__) for at, leader in leaders.items()})
+        topics = [{"Topic": topic, "Partitions": numbers} for topic, numbers in _by_topic((at, at.number) for at in leaders).items()]
+        self.call(self.controller(), "ElectLeaders", {"TimeoutMs": 1000 * self.patience, "TopicPartitions": topics})
+
+    def elect_preferred(self) -> None:
+        if self.elects:
+            self.call(self.controller(), "ElectLeaders", {"TimeoutMs": 1000 * self.patience, "TopicPartitions": None})
+
+
+def _by_topic(rows: Iterable[tuple[Partition, Any]]) -> dict[str, list[Any]]:
+    found = defaultdict(list)
+    for at, row in rows:
+        found[at.topic].append(row)
+    return found

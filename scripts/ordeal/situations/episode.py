@@ -1,0 +1,266 @@
+"""One attempt to reach a situation. It runs beside other episodes and any fault that loses no committed data, so its checks must hold
+under all of them: an episode that cannot know an outcome raises NotReached.
+"""
+
+import functools
+import random
+import time
+from collections import deque
+from collections.abc import Callable, Mapping, Sequence
+from concurrent.futures import Future, ThreadPoolExecutor
+from dataclasses import dataclass
+from typing import NamedTuple, TypeVar
+
+from ordeal.kafka import codec
+from ordeal.kafka.error_codes import RETRIABLE, Error, first_error, name_of
+from ordeal.situations.cluster import Cluster, Partition
+from ordeal.situations.outcomes import NotReached, NoValidResponse, Unsupported, Violation, require
+
+Result = TypeVar("Result")
+TOPIC_PREFIX = "situation."
+QUIET, ELECTION, RESTART = "quiet", "election", "restart"  # what vary() does
+STALL_S = 15  # without progress, after the cluster has recovered from the last fault
+STALL_ATTEMPTS = 30  # in that time, so that a stall of the whole machine does not count
+RESTART_WAIT_S = 10
+WAIT_FOR_MEMBERS = ("JoinGroup", "SyncGroup")
+STEPS_KEPT = 40
+TOPIC_SETTINGS = {
+    "cleanup.policy": "delete",
+    "retention.ms": -1,
+    "retention.bytes": -1,
+    "unclean.leader.election.enable": "false",
+    "compression.type": "producer",
+    "message.timestamp.type": "CreateTime",
+    "index.interval.bytes": 128,
+}
+
+
+class Coordinator(NamedTuple):
+    key: str
+    key_type: int  # as in FindCoordinator
+
+
+Destination = Partition | Coordinator | int | None  # a number is that broker, and None is the controller
+
+
+@dataclass(frozen=True)
+class Reply:
+    request: str
+    node: int
+    error: int
+    body: codec.Values
+    retried: bool  # an earlier attempt may have taken effect
+
+    def ok(self) -> codec.Values:
+        if self.error:
+            raise NotReached(str(self))
+        return self.body
+
+    def rejected(self) -> bool:
+        """Whether the broker has refused the request for good."""
+        if self.error in RETRIABLE:
+            raise NotReached(str(self))
+        return bool(self.error)
+
+    def __str__(self) -> str:
+        if self.node < 0:
+            return f"{self.request}: no leader or coordinator is known"
+        return f"{self.request}: " + (f"n{self.node} returned {name_of(self.error)}" if self.error else f"accepted by n{self.node}")
+
+
+class Episode:
+    def __init__(self, cluster: Cluster, name: str, seed: int, variation: str = QUIET, transaction_version: int = 1):
+        self.cluster, self.name, self.variation, self.transaction_version = cluster, name, variation, transaction_version
+        self.random = random.Random(f"{seed} {name}")
+        self.steps: deque[str] = deque(maxlen=STEPS_KEPT)
+        self.reusable_topic = ""  # one that an earlier episode of the situation has left without open transactions
+        self.topics_created = 0
+        self._coordinators: dict[Coordinator, int] = {}
+        self._informants: dict[Coordinator, int] = {}  # the latest coordinators, which cannot name an earlier one
+        self._former_leaders: dict[Partition, int] = {}
+        self._threads = ThreadPoolExecutor(4)
+
+    def close(self) -> None:
+        self.cluster.in_use.pop(self.name, None)
+        self._threads.shutdown()
+
+    def note(self, step: str) -> None:
+        if not self.steps or self.steps[-1] != step:
+            self.steps.append(step)
+
+    def sleep(self, seconds: float) -> None:
+        if self.cluster.closed.wait(seconds):
+            raise NotReached("the trial ended")
+
+    def in_background(self, work: Callable[[], Result]) -> Future[Result]:
+        return self._threads.submit(work)
+
+    def until(self, done: Callable[[], Result | None], stalled: Exception) -> Result:
+        """Repeats until the result is true. Raises `stalled` only if a healthy cluster has had enough time."""
+        began, pause, calm_attempts = time.monotonic(), 0.02, 0
+        while not (result := done()):
+            if (calm_since := self.cluster.calm_since) is not None:
+                calm_attempts += 1
+                if calm_attempts > STALL_ATTEMPTS and time.monotonic() - max(began, calm_since) > STALL_S * self.cluster.patience:
+                    raise stalled
+            self.sleep(pause)
+            pause = min(2 * pause, 0.25 * self.cluster.patience)
+        return result
+
+    def during_faults(self, found: Callable[[], Result | None], what: str) -> Result:
+        """Waits for something that only a round of faults brings about."""
+        while not self.cluster.faults_over.is_set():
+            if result := found():
+                return result
+            self.sleep(0.1)
+        raise NotReached(f"the faults ended before {what}")
+
+    def call(self, to: Destination, api: str, request: codec.Values, what: str, version: int | None = None, attempts: int = 0) -> Reply:
+        """Sends a request, and repeats it after retriable errors: without a limit, or up to a number of attempts."""
+        count = 0
+
+        def attempt() -> Reply | None:
+            nonlocal count
+            count += 1
+            node = self._route(to, refresh=False)
+            was_calm = self.cluster.calm_since is not None
+            try:
+                body = self.cluster.call(node, api, request, version)
+            except NoValidResponse as error:
+                require(not was_calm or api in WAIT_FOR_MEMBERS, "stalled", f"although the cluster was healthy, {error}")
+                raise
+            reply = Reply(what, node, first_error(body), body, count > 1)
+            if node >= 0:
+                self.note(str(reply))
+            if isinstance(to, Coordinator) and not reply.error:
+                self._informants[to] = node
+            if reply.error not in RETRIABLE:
+                return reply
+            self._route(to, refresh=True)
+            return reply if count == attempts else None
+
+        return self.until(attempt, Violation("stalled", f"a request kept failing although the cluster was healthy: {what}"))
+
+    def _route(self, to: Destination, refresh: bool) -> int:
+        if to is None:
+            if refresh:
+                self.cluster.metadata(self.cluster.any_node(), self.name)
+            return self.cluster.controller()
+        if isinstance(to, int):
+            return to
+        if isinstance(to, Partition):
+            return self.cluster.roles(to, refresh).leader
+        if refresh or to not in self._coordinators:
+            informant = self._informants.get(to)
+            if informant is None or informant in self.cluster.absent:
+                informant = self.cluster.any_node()
+            found = self.cluster.call(informant, "FindCoordinator", {"Key": to.key, "KeyType": to.key_type})
+            if found["ErrorCode"] == Error.NETWORK_EXCEPTION:
+                self._informants.pop(to, None)
+            self._coordinators[to] = -1 if found["ErrorCode"] else found["NodeId"]
+        return self._coordinators[to]
+
+    def topic(self, partitions: int, settings: Mapping[str, object] | None = None, replicas: int = 3) -> list[Partition]:
+        """Returns the partitions of a topic that no other episode is using. With `settings`, the topic is new."""
+        if settings is not None or not self.reusable_topic:
+            nodes = self.random.sample(self.cluster.nodes, len(self.cluster.nodes))
+            assignments = [[nodes[(p + r) % len(nodes)] for r in range(min(replicas, len(nodes)))] for p in range(partitions)]
+            self.create_topic(assignments, settings or {})
+            self.reusable_topic = self.name if settings is None else ""
+        return [Partition(self.reusable_topic or self.name, number) for number in range(partitions)]
+
+    def create_topic(self, assignments: Sequence[Sequence[int]], settings: Mapping[str, object]) -> None:
+        configs = TOPIC_SETTINGS | {"min.insync.replicas": min(2, len(assignments[0]))} | dict(settings)
+        topic = {
+            "Name": self.name,
+            "NumPartitions": -1,
+            "ReplicationFactor": -1,
+            "Assignments": [{"PartitionIndex": number, "BrokerIds": list(nodes)} for number, nodes in enumerate(assignments)],
+            "Configs": [{"Name": name, "Value": str(value)} for name, value in configs.items()],
+        }
+        reply = self.call(None, "CreateTopics", {"Topics": [topic], "timeoutMs": 2000 * self.cluster.patience}, f"create {self.name}")
+        if reply.error != Error.TOPIC_ALREADY_EXISTS:
+            reply.ok()
+        self.topics_created += 1
+        self.until(lambda: self.cluster.partitions(self.name), Violation("stalled", f"{self.name} was created, but no broker lists it"))
+
+    def configure_group(self, settings: Mapping[str, object]) -> Reply:
+        configs = [{"Name": name, "Value": str(value)} for name, value in settings.items()]
+        resource = {"ResourceType": 32, "ResourceName": self.name, "Configs": configs}
+        return self.call(None, "IncrementalAlterConfigs", {"Resources": [resource]}, f"set {', '.join(settings)}")
+
+    def partition_of(self, of: Partition | Coordinator) -> Partition:
+        if isinstance(of, Partition):
+            return of
+        topic = ("__consumer_offsets", "__transaction_state")[of.key_type]
+        if not (count := len(self.cluster.partitions(topic, refresh=False))):
+            raise NotReached(f"the brokers do not list {topic}")
+        java_hash = functools.reduce(lambda value, char: (31 * value + ord(char)) % 2**32, of.key, 0)
+        return Partition(topic, min(java_hash, 2**32 - java_hash) % 2**31 % count)
+
+    def vary(self, *candidates: Partition | Coordinator) -> None:
+        """Marks a point where a failover must make no difference."""
+        if self.variation != QUIET and len(self.cluster.nodes) > 1 and (self.cluster.elects or not self.cluster.faults_over.is_set()):
+            self.cluster.in_use[self.name] = set(map(self.partition_of, candidates))
+            self.failover(self.random.choice(candidates))
+
+    def failover(self, of: Partition | Coordinator, at_once: bool = False) -> None:
+        """Returns when another replica leads, or one that has restarted since."""
+        at, cluster = self.partition_of(of), self.cluster
+        before = cluster.roles(at)
+        if len(before.replicas) < 2:
+            raise Unsupported("the cluster has a single broker") if len(cluster.nodes) < 2 else NotReached(f"{at} has a single replica")
+        restarted = [] if at_once or self.variation != RESTART else self._await_restart(before.replicas)
+        others = [node for node in self.random.sample(before.replicas, len(before.replicas)) if node != before.leader]
+        if self.random.random() < 0.7:  # a re-elected leader may still have its earlier state
+            others.sort(key=lambda node: node != self._former_leaders.get(at))
+        self._former_leaders[at] = before.leader
+        self.make_leader(at, restarted or others)
+        if isinstance(of, Coordinator):
+            self._coordinators[of] = cluster.roles(at, refresh=False).leader
+
+    def _await_restart(self, nodes: Sequence[int]) -> list[int]:
+        cluster = self.cluster
+        self.variation = ELECTION  # for the episode's later failovers
+        before, deadline = dict(cluster.restarts), time.monotonic() + RESTART_WAIT_S * cluster.patience
+        while time.monotonic() < deadline and not cluster.faults_over.wait(0.1):
+            if restarted := [node for node in nodes if cluster.restarts[node] > before.get(node, 0)]:
+                self.note(f"{', '.join(f'n{node}' for node in restarted)} restarted")
+                return restarted
+        return []
+
+    def make_leader(self, at: Partition, candidates: Sequence[int]) -> None:
+        cluster = self.cluster
+
+        def leads() -> bool:
+            roles = cluster.roles(at)
+            if roles.leader in candidates:
+                self.note(f"n{roles.leader} leads {at}" + (f" in epoch {roles.epoch}" if roles.epoch >= 0 else ""))
+                return True
+            if cluster.elects and (eligible := [node for node in candidates if node in roles.isr and node not in cluster.absent]):
+                cluster.elect({at: eligible[0]})
+            return False
+
+        if cluster.elects:
+            self.until(leads, NotReached("no other replica was elected"))
+        else:
+            self.during_faults(leads, "the leader changed")
+
+    def replace_leader(self, at: Partition) -> None:
+        """Removes a follower's replica, adds it again, and elects it. It then knows only what the leader's log still has."""
+        self.cluster.need("AlterPartitionReassignments")
+        self.cluster.in_use.pop(self.name, None)
+        before = self.cluster.roles(at)
+        if len(before.replicas) < 3:
+            raise Unsupported("the cluster has fewer than three brokers")
+        node = self.random.choice([node for node in before.replicas if node != before.leader])
+
+        def has(replicas: list[int]) -> bool:
+            self.cluster.reassign({at: replicas})
+            return set(self.cluster.roles(at).isr) == set(replicas) == set(self.cluster.roles(at, refresh=False).replicas)
+
+        others = [other for other in before.replicas if other != node]
+        for replicas in (others, [*others, node]):
+            self.until(functools.partial(has, replicas), Violation("stalled", f"the reassignment of {at} to {replicas} did not end"))
+        self.note(f"n{node} has copied {at} into an empty replica")
+        self.make_leader(at, [node])

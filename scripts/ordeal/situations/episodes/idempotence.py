@@ -1,0 +1,124 @@
+"""Idempotent producers. A batch that is sent again is one whose response was lost, and a batch that is held back is a delayed one."""
+
+from collections.abc import Callable
+
+from ordeal.kafka.error_codes import Error
+from ordeal.situations.clients.logs import COMPACTED, Batch, Log, keys_of, logs, offset_of
+from ordeal.situations.clients.producers import Producer
+from ordeal.situations.episode import Episode
+from ordeal.situations.outcomes import NotReached, require
+
+IN_FLIGHT = 5
+
+
+def _retry(log: Log, batch: Batch, offset: int, may_be_forgotten: Callable[[], bool] = lambda: False) -> None:
+    reply = log.produce(batch)
+    text = f"the retry of the batch at offset {offset} was rejected, so a client would write it again in a new epoch ({reply})"
+    require(reply.error != Error.OUT_OF_ORDER_SEQUENCE_NUMBER, "duplicate", text, "producer-snapshot" if may_be_forgotten() else "")
+    if reply.error != Error.DUPLICATE_SEQUENCE_NUMBER:
+        again = offset_of(reply)
+        require(again == offset, "duplicate", f"the retry of the batch at offset {offset} of {log.at} got the offset {again}")
+
+
+def _written(log: Log, producer: Producer, count: int) -> list[tuple[Batch, int]]:
+    return [(batch := producer.write(log), log.end - len(batch["Records"])) for _ in range(count)]
+
+
+def retried_batches(episode: Episode) -> None:
+    """A producer retries five batches that were all written."""
+    (log,), producer = logs(episode), Producer(episode)
+    has_failed = episode.cluster.watch_failures()
+    written = _written(log, producer, IN_FLIGHT + episode.random.randint(0, 2))
+    episode.vary(log.at)
+    for batch, offset in written[-IN_FLIGHT:-1]:
+        _retry(log, batch, offset, has_failed)
+    _retry(log, *written[-1])
+    log.expect(keys_of(*(batch for batch, _ in written), producer.write(log)))
+
+
+def retry_after_failover(episode: Episode) -> None:
+    """A written batch is retried at the next leader."""
+    (log,), producer = logs(episode), Producer(episode)
+    written = []
+    for _ in range(2):
+        written += _written(log, producer, episode.random.randint(1, 2))
+        episode.failover(log.at)
+        _retry(log, *written[-1])
+    log.expect(keys_of(*(batch for batch, _ in written)))
+
+
+def overtaken_batch(episode: Episode) -> None:
+    """A batch arrives before its predecessor."""
+    (log,), producer = logs(episode), Producer(episode)
+    first, second, third = producer.write(log), producer.batch(log), producer.batch(log)
+    episode.vary(log.at)
+    require(log.produce(third).rejected(), "broken-sequence", f"{log.at} accepted a batch although the one before it is missing")
+    log.expect(keys_of(first, producer.write(log, second), producer.write(log, third)))
+
+
+def overtaken_first_batch(episode: Episode) -> None:
+    """A broker rejects a new producer's first batch because it does not lead yet, and leads when the second batch arrives."""
+    (log,), producer, cluster = logs(episode), Producer(episode), episode.cluster
+    first, second = producer.batch(log), producer.batch(log)
+    roles, has_failed = cluster.roles(log.at), cluster.watch_failures()
+    followers = [node for node in roles.isr if node != roles.leader]
+    if not followers or log.produce(first, attempts=1, node=followers[0]).error != Error.NOT_LEADER_OR_FOLLOWER:
+        raise NotReached("no follower rejected the first batch")
+    episode.make_leader(log.at, followers[:1])
+    rejected = log.produce(second, attempts=10, node=followers[0]).rejected()
+    if has_failed():  # a producer that loses its connection begins again with the first batch
+        raise NotReached("a broker failed in between")
+    require(rejected, "nonmonotonic-send", f"{log.at} accepted a new producer's second batch before its first", "KAFKA-14359")
+    log.expect(keys_of(producer.write(log, first), producer.write(log, second)))
+
+
+def new_producer_epoch(episode: Episode) -> None:
+    """A producer abandons a batch and continues in a new epoch, and then that batch arrives."""
+    (log,), producer = logs(episode), Producer(episode)
+    first, abandoned = producer.write(log), producer.batch(log)
+    producer.bump_epoch()
+    second, third = producer.batch(log), producer.batch(log)
+    require(log.produce(third).rejected(), "broken-sequence", f"{log.at} accepted the second batch of an epoch before its first")
+    producer.write(log, second)
+    episode.vary(log.at)
+    require(log.produce(abandoned).rejected(), "zombie-write", f"{log.at} accepted a batch of an earlier producer epoch")
+    log.expect(keys_of(first, second, producer.write(log, third)))
+
+
+def rejected_batch(episode: Episode) -> None:
+    """A batch is corrupted in transit or is too large, and the producer uses its sequence numbers again."""
+    (log,), producer = logs(episode, settings={"max.message.bytes": 1000}), Producer(episode)
+    first, second, third = producer.write(log), producer.batch(log), producer.batch(log)
+    require(log.produce(second | {"Crc": 1}).rejected(), "corrupt-value", f"{log.at} accepted a batch with a wrong checksum")
+    producer.write(log, second)
+    if not log.produce(third | {"Records": [*third["Records"], {"Key": "large", "Value": "x" * 2000}]}).rejected():
+        raise NotReached("the broker does not enforce max.message.bytes")
+    episode.vary(log.at)
+    log.expect(keys_of(first, second, producer.write(log, third)))
+
+
+def retry_after_deletion(episode: Episode) -> None:
+    """A batch is retried after all of its producer's records were deleted."""
+    episode.cluster.need("InitProducerId", 3)  # before KIP-360, a producer's state went with its records
+    (log,), producer = logs(episode), Producer(episode)
+    has_failed = episode.cluster.watch_failures()
+    batch, offset = _written(log, producer, 2)[-1]
+    log.delete_records(log.end)
+    again = offset_of(log.produce(batch))
+    if has_failed():  # a replica that restarts or catches up knows only the remaining records
+        raise NotReached("a broker failed in between")
+    require(again == offset, "duplicate", f"the retry of the deleted batch at offset {offset} of {log.at} got the offset {again}")
+
+
+def retry_after_compaction(episode: Episode) -> None:
+    """A batch is retried at a leader that has copied the log after compaction removed its records."""
+    (log,), producer, other = logs(episode, settings=COMPACTED), Producer(episode), Producer(episode)
+    ((batch, offset),) = _written(log, producer, 1)
+    other.write(log, other.batch(log, dict.fromkeys(keys_of(batch), "newer")))
+    log.compact(offset)
+    episode.replace_leader(log.at)
+    _retry(log, batch, offset)
+
+
+SITUATIONS = (retried_batches, retry_after_failover, overtaken_batch, overtaken_first_batch, new_producer_epoch, rejected_batch,
+              retry_after_deletion, retry_after_compaction)  # fmt: skip

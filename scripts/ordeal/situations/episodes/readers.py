@@ -1,0 +1,75 @@
+"""Consumers that locate their position by leader epoch or by time."""
+
+from ordeal.kafka import codec
+from ordeal.situations.clients.logs import complete_batches, logs
+from ordeal.situations.clients.producers import Producer
+from ordeal.situations.episode import Episode
+from ordeal.situations.outcomes import NotReached, require
+
+
+def fetch_in_old_epoch(episode: Episode) -> None:
+    """A reader misses two elections and keeps fetching from the same broker, inside and outside its fetch session."""
+    episode.cluster.need("Fetch", 9)
+    (log,) = logs(episode)
+    old = episode.cluster.roles(log.at)
+
+    def fetch_at(offset: int, **session: int) -> codec.Values:
+        partition = {"Partition": 0, "CurrentLeaderEpoch": old.epoch, "FetchOffset": offset, "PartitionMaxBytes": 1 << 16}
+        request = {"Topics": [{"Topic": log.at.topic, "Partitions": [partition]}], **session}
+        what = f"fetch at offset {offset} in leader epoch {old.epoch}" + " in a session" * bool(session)
+        response = episode.call(old.leader, "Fetch", request, what, attempts=1).body
+        if response["ErrorCode"]:
+            raise NotReached("the connection or the fetch session was lost")
+        return response
+
+    session_id = fetch_at(log.start, SessionEpoch=0)["SessionId"]
+    episode.failover(log.at, at_once=True)
+    episode.make_leader(log.at, [old.leader])
+    offset = log.fill()
+    sessions = [{"SessionId": session_id, "SessionEpoch": epoch} for epoch in (1, -1) if session_id]  # -1 closes it
+    for session in ({}, *sessions):
+        served = [one for topic in fetch_at(offset, **session)["Responses"] for row in topic["Partitions"] for one in complete_batches(row)]
+        newest = max((batch["PartitionLeaderEpoch"] for batch in served), default=-1)
+        text = f"n{old.leader} served records of leader epoch {newest} to a fetch of {log.at} in epoch {old.epoch}"
+        require(not newest > old.epoch >= 0, "unfenced-fetch", f"{text}, so the reader cannot detect a truncation")
+
+
+def end_of_old_epoch(episode: Episode) -> None:
+    """After several elections, a consumer validates its position with OffsetForLeaderEpoch."""
+    episode.cluster.need("OffsetForLeaderEpoch")
+    (log,), producer = logs(episode), Producer(episode)
+    written = []
+    for elections in (1, 2, 0):
+        producer.write(log)
+        written.append(log.end - 1)
+        for _ in range(elections):
+            episode.failover(log.at)
+    epochs = {offset: log.epoch_of(offset) for offset in written}
+    for epoch in sorted(set(epochs.values()))[:-1]:
+        current = max(episode.cluster.roles(log.at).epoch, *epochs.values())
+        request = {"Topics": [{"Topic": log.at.topic, "Partitions": [{"CurrentLeaderEpoch": current, "LeaderEpoch": epoch}]}]}
+        reply = episode.call(log.at, "OffsetForLeaderEpoch", request | {"ReplicaId": -1}, f"look up the end of epoch {epoch}", attempts=3)
+        found = reply.ok()["Topics"][0]["Partitions"][0]["EndOffset"]
+        end = 1 + max(offset for offset in written if epochs[offset] == epoch)
+        require(found == end, "wrong-lookup", f"leader epoch {epoch} of {log.at} ends at offset {end}, but n{reply.node} returned {found}")
+
+
+def lookup_by_time(episode: Episode) -> None:
+    """A consumer seeks by time in a log whose timestamps are not in order."""
+    (log,), producer = logs(episode, settings={"segment.ms": 500}), Producer(episode)
+    times: dict[int, int] = {}
+    for turn in range(8):
+        batch = producer.batch(log)
+        for record in batch["Records"]:
+            record["Timestamp"] = batch["BaseTimestamp"] + 60_000 + 200 * turn + episode.random.randrange(800)
+        producer.write(log, batch)
+        times.update(enumerate((record["Timestamp"] for record in batch["Records"]), log.end - len(batch["Records"])))
+    episode.vary(log.at)
+    for wanted in episode.random.sample(list(times.values()), 5):
+        found, first = log.list_offset(wanted), min(offset for offset, time in times.items() if time >= wanted)
+        if found < 0:
+            raise NotReached("a new leader did not serve an acknowledged record yet")
+        require(found == first, "wrong-lookup", f"the first record of {log.at} from time {wanted} has the offset {first}, not {found}")
+
+
+SITUATIONS = (fetch_in_old_epoch, end_of_old_epoch, lookup_by_time)

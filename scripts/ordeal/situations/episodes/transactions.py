@@ -1,0 +1,222 @@
+"""Transactions and their readers."""
+
+import functools
+from collections.abc import Mapping, Sequence
+
+from ordeal.kafka.error_codes import Error
+from ordeal.situations.clients.logs import Log, delivered, keys_of, logs
+from ordeal.situations.clients.producers import Transactional
+from ordeal.situations.episode import Episode
+from ordeal.situations.outcomes import NotReached, Unsupported, require
+
+DIRTY_READ = "aborted-transaction-read"
+
+
+def _expect(committed: Mapping[Log, Sequence[str]]) -> None:
+    for log, keys in committed.items():
+        log.expect(keys, "lost-commit", DIRTY_READ)
+
+
+def _end(episode: Episode, producer: Transactional, written: Mapping[Log, Sequence[str]]) -> None:
+    """Commits or aborts the episode's only transaction, and checks its outcome."""
+    commit = episode.random.random() < 0.6
+    producer.end(commit).ok()
+    _expect({log: keys if commit else [] for log, keys in written.items()})
+
+
+def _fetch_without(log: Log, offset: int, hidden: Sequence[str], **fields: int) -> None:
+    """`hidden` may grow while the fetch waits."""
+    leaked = [record.key for record in delivered(log.fetch(offset, **fields)) if record.key in hidden]
+    require(not leaked, DIRTY_READ, f"a read_committed fetch of {log.at} delivered {', '.join(leaked)}, which were not committed")
+
+
+def interleaved_transactions(episode: Episode) -> None:
+    """A reader starts at any offset among the open, aborted and committed transactions of several producers."""
+    (log,) = logs(episode)
+    pending: dict[Transactional, list[str]] = {Transactional(episode, name): [] for name in "abc"}
+    offsets: dict[str, int] = {}
+    committed: set[str] = set()
+    for turn in range(14):
+        producer = episode.random.choice(list(pending))
+        if pending[producer] and episode.random.random() < 0.6:
+            producer.end(commit := episode.random.random() < 0.5).ok()
+            committed.update(pending[producer] if commit else ())
+            pending[producer] = []
+        else:
+            keys = keys_of(producer.write(log))
+            offsets.update(zip(keys, range(log.end - len(keys), log.end)))
+            pending[producer] += keys
+        if turn == 9:
+            episode.vary(log.at)
+        for offset in (log.start, episode.random.randrange(log.start, log.end)):
+            _fetch_without(log, offset, [key for key in offsets if key not in committed])
+    for producer in filter(pending.get, pending):
+        producer.end(False).ok()
+    for start in (log.start, episode.random.randrange(log.start, log.end)):
+        log.expect([key for key, offset in offsets.items() if key in committed and offset >= start], "lost-commit", DIRTY_READ, start)
+
+
+def waiting_reader(episode: Episode) -> None:
+    """A transaction begins, and later aborts, while a fetch is waiting."""
+    (log,), producer = logs(episode), Transactional(episode)
+    for min_bytes in (1, 1 << 20):
+        batch = producer.batch(log)
+        fetch = functools.partial(_fetch_without, log, log.fill() + 1, keys_of(batch), MinBytes=min_bytes, MaxWaitMs=800)
+        waiting = episode.in_background(fetch)
+        episode.sleep(0.05)
+        producer.write(log, batch)
+        later = episode.in_background(fetch)
+        episode.sleep(0.05)
+        producer.end(False).ok()
+        waiting.result()
+        later.result()
+        _expect({log: []})
+
+
+def fenced_producer(episode: Episode) -> None:
+    """A producer with an open transaction carries on after another one has taken its transactional id."""
+    (first, second), old = logs(episode, 2), Transactional(episode)
+    old.write(first)
+    zombie, new = old.zombie(), Transactional(episode)
+    keys = keys_of(new.write(first)) if episode.random.random() < 0.5 else []
+    episode.vary(new.coordinator, first.at)
+    for log in (first, second):
+        require(zombie.send(log, zombie.batch(log)).rejected(), "zombie-write", f"{log.at} accepted a write of a fenced producer")
+    require(zombie.end(True).rejected(), "zombie-write", "a fenced producer committed its transaction")
+    _end(episode, new, {first: keys + keys_of(new.write(first)), second: keys_of(new.write(second))})
+
+
+def timed_out_transaction(episode: Episode) -> None:
+    """A producer carries on after its transaction has timed out."""
+    (first, second), producer = logs(episode, 2), Transactional(episode, timeout_ms=1000 * episode.cluster.patience)
+    producer.write(first)
+    episode.vary(producer.coordinator, first.at)
+    _expect({first: []})
+    zombie = producer.zombie()
+    zombie.send(second, zombie.batch(second))
+    require(zombie.end(True).rejected(), "torn-transaction", "a transaction was committed after a timeout had aborted its first records")
+    Transactional(episode)
+    _expect({second: []})
+
+
+def late_end_of_transaction(episode: Episode) -> None:
+    """An EndTxn request arrives after its retry, when the next transaction is open."""
+    if episode.cluster.features.get("transaction.version", 0) < 2:
+        raise Unsupported("version 1 of the transaction protocol cannot detect this")
+    episode.transaction_version = 2
+    (log,), producer = logs(episode), Transactional(episode)
+    commit = episode.random.random() < 0.5
+    first, late = producer.write(log), producer.zombie()
+    producer.end(commit).ok()
+    second = producer.write(log)
+    episode.vary(producer.coordinator)
+    late.end(commit).rejected()
+    third = producer.write(log)
+    producer.end(not commit).ok()
+    log.expect(keys_of(first) if commit else keys_of(second, third), "fused-transactions", "fused-transactions")
+
+
+def retried_commit(episode: Episode) -> None:
+    """A producer retries a commit that has succeeded, and then tries to abort."""
+    (log,), producer = logs(episode), Transactional(episode)
+    batch, retrying, aborting = producer.write(log), producer.zombie(), producer.zombie()
+    producer.end(True).ok()
+    episode.vary(producer.coordinator)
+    reply = retrying.end(True)
+    failed = reply.error in (Error.INVALID_TXN_STATE, Error.TRANSACTION_ABORTABLE)
+    require(not failed, DIRTY_READ, f"a committed transaction was reported as failed ({reply})")
+    require(aborting.end(False).rejected(), DIRTY_READ, "a committed transaction was reported as aborted")
+    _expect({log: keys_of(batch)})
+
+
+def late_write(episode: Episode) -> None:
+    """A write arrives after its transaction was aborted."""
+    (log,), producer = logs(episode), Transactional(episode)
+    producer.write(log)
+    late = producer.zombie()
+    producer.end(False).ok()
+    _expect({log: []})
+    episode.vary(log.at, producer.coordinator)
+    text = f"{log.at} accepted a write after its transaction had ended, and no marker will follow it"
+    require(late.send(log, late.batch(log)).rejected(), "hanging-transaction", text, "KAFKA-14402")
+
+
+def write_races_abort(episode: Episode) -> None:
+    """A transaction is aborted while its first write to a partition is being verified."""
+    episode.cluster.need("Produce", 10)  # older brokers verify nothing, which late_write shows
+    first, second = logs(episode, 2)
+    for name in "abc":
+        producer = Transactional(episode, name)
+        producer.write(first)
+        producer.add(second)
+        racing = producer.zombie()
+        sent = episode.in_background(functools.partial(racing.send, second, racing.batch(second)))
+        episode.sleep(episode.random.choice((0, 0.002, 0.05, 0.15)))
+        producer.end(False).ok()
+        sent.result()
+    _expect({first: [], second: []})
+
+
+def concurrent_first_writes(episode: Episode) -> None:
+    """Several transactions begin at the same moment, on partitions that share a leader."""
+    producers = {log: Transactional(episode, str(log.at.number)) for log in logs(episode, 4)}
+    for log, producer in producers.items():
+        producer.add(log)
+    sent = {log: episode.in_background(functools.partial(producer.write, log, producer.batch(log))) for log, producer in producers.items()}
+    written = {log: keys_of(batch.result()) for log, batch in sent.items()}
+    for producer in producers.values():
+        producer.end(True).ok()
+    for log, keys in written.items():
+        log.expect(keys, "lost-commit", "wrong-partition")
+
+
+def coordinator_fails_in_transaction(episode: Episode) -> None:
+    """The coordinator changes after each write of a transaction."""
+    partitions, producer = logs(episode, 3), Transactional(episode)
+    written = {}
+    for log in partitions:
+        written[log] = keys_of(producer.write(log))
+        episode.failover(producer.coordinator)
+    _end(episode, producer, written)
+
+
+def coordinator_fails_before_markers(episode: Episode) -> None:
+    """The coordinator is replaced when it has decided a transaction, but has not yet written all markers."""
+    episode.cluster.need("DescribeTransactions")
+    committed: dict[Log, list[str]] = {log: [] for log in logs(episode, 3)}
+    producer, was_pending = Transactional(episode), False
+    for commit in episode.random.sample((True, False), 2):
+        for log, keys in committed.items():
+            keys += keys_of(producer.write(log)) * commit
+        producer.end(commit).ok()
+        was_pending |= producer.state().startswith("Prepare")
+        episode.failover(producer.coordinator, at_once=True)
+    _expect(committed)
+    if not was_pending:
+        raise NotReached("the markers were written before the coordinator could be replaced")
+
+
+def leader_fails_before_marker(episode: Episode) -> None:
+    """A partition's leader changes while a transaction on it is ending."""
+    (first, second), producer = logs(episode, 2), Transactional(episode)
+    committed: dict[Log, list[str]] = {first: [], second: []}
+    for commit in episode.random.sample((True, False), 2):
+        for log, keys in committed.items():
+            keys += keys_of(producer.write(log)) * commit
+        producer.end(commit).ok()
+        episode.failover(first.at, at_once=True)
+    _expect(committed)
+
+
+def offline_participant(episode: Episode) -> None:
+    """A transaction ends while one of its partitions has no leader."""
+    partitions, producer, cluster = logs(episode, len(episode.cluster.nodes), replicas=1), Transactional(episode), episode.cluster
+    written = {log: keys_of(producer.write(log)) for log in partitions}
+    topic = partitions[0].at.topic
+    episode.during_faults(lambda: any(roles.leader < 0 for roles in cluster.partitions(topic).values()), "a partition was offline")
+    _end(episode, producer, written)
+
+
+SITUATIONS = (interleaved_transactions, waiting_reader, fenced_producer, timed_out_transaction, late_end_of_transaction, retried_commit,
+              late_write, write_races_abort, concurrent_first_writes, coordinator_fails_in_transaction, coordinator_fails_before_markers,
+              leader_fails_before_marker, offline_participant)  # fmt: skip

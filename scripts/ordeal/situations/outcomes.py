@@ -1,0 +1,93 @@
+"""How an attempt to reach a situation ends, and the file that records it (docs/formats/trial.md)."""
+
+import json
+import threading
+import time
+from collections import Counter
+from collections.abc import Collection, Mapping, Sequence
+from pathlib import Path
+
+FILE = "situations.jsonl"
+# Defects of released versions of Apache Kafka that a check recognizes, and that --accept can name.
+KNOWN_DEFECTS = {
+    "KAFKA-14359": "a producer that a partition does not know may begin with any sequence number, so its first batches can be reordered",
+    "KAFKA-20734": "a partition that has no leader when a transaction ends gets no marker",
+    "KAFKA-14402": "a record that arrives after its transaction has ended opens a transaction that never ends (fixed in 3.6)",
+    "KAFKA-12890": "a group waits forever for a member that never sends SyncGroup",
+    "compaction-divergence": "a replica that is away while a tombstone or a transaction marker is compacted away never learns of it",
+    "producer-snapshot": "a restarted broker knows only the last batch of each producer, and rejects the retry of an earlier one",
+}
+# Any episode with a transaction can meet this defect, so the coordinator's log identifies it.
+SKIPPED_MARKER = "KAFKA-20734", "while trying to send transaction markers for {episode}."
+OF_SKIPPED_MARKER = ("hanging-transaction", "fused-transactions", "aborted-transaction-read", "lost-commit", "stalled", "wrong-table",
+                     "zombie-write")  # fmt: skip
+
+
+class NotReached(Exception):
+    """The situation did not arise, or the outcome of a request is unknown. The argument is the reason."""
+
+
+class Unsupported(NotReached):
+    """The cluster lacks a feature, so further attempts are pointless."""
+
+
+class NoValidResponse(NotReached):
+    """The request may still take effect, at any time."""
+
+
+class Violation(Exception):
+    def __init__(self, violated: str, text: str, defect: str = ""):
+        assert not defect or defect in KNOWN_DEFECTS
+        super().__init__(text)
+        self.property, self.defect = violated, defect
+
+
+def require(condition: object, violated: str, text: str, defect: str = "") -> None:
+    if not condition:
+        raise Violation(violated, text, defect)
+
+
+class Journal:
+    """Appends outcomes to the run directory. It is thread-safe."""
+
+    def __init__(self, run: Path, catalog: Mapping[str, str], accepted: Collection[str]):
+        self.reached: Counter[str] = Counter()
+        self.alarm = ""  # the first violation that is not an accepted defect
+        self._file, self._accepted = run / FILE, accepted
+        self._lock = threading.Lock()
+        self._append("start", schema=1, situations=catalog)
+
+    def record_reached(self, situation: str, variation: str = "") -> None:
+        self.reached[situation] += 1
+        self._append("reached", situation=situation, variation=variation)
+
+    def record_missed(self, situation: str, why: str) -> None:
+        self._append("missed", situation=situation, why=why)
+
+    def record_violation(self, situation: str, episode: str, violation: Violation, since_ns: int, steps: Sequence[str]) -> None:
+        self.reached[situation] += 1
+        if violation.property in OF_SKIPPED_MARKER:
+            violation.defect = self._logged_defect(episode) or violation.defect
+        if violation.defect not in self._accepted:
+            self.alarm = self.alarm or f"{violation.property}: {violation}"
+        fields = {"property": violation.property, "text": str(violation), "defect": violation.defect}
+        self._append("violation", situation=situation, **fields, since=since_ns, steps=list(steps))
+
+    def record_round(self, name: str) -> None:
+        self._append("round", name=name)
+
+    def record_end(self) -> None:
+        self._append("end")
+
+    def _logged_defect(self, episode: str) -> str:
+        defect, message = SKIPPED_MARKER
+        wanted = message.format(episode=episode).encode()
+        for path in self._file.parent.glob("nodes/*/broker.log"):
+            with path.open("rb") as log:
+                if any(wanted in line for line in log):
+                    return defect
+        return ""
+
+    def _append(self, event: str, **fields: object) -> None:
+        with self._lock, self._file.open("a") as out:
+            out.write(json.dumps({"t": time.monotonic_ns(), "event": event, **fields}) + "\n")

@@ -1,0 +1,119 @@
+"""What clients have learned of one partition. It checks each new observation, and recognizes situations from the outside."""
+
+import time
+from collections import deque
+from collections.abc import Callable
+from typing import NamedTuple
+
+from ordeal.situations.cluster import Partition, Roles
+from ordeal.situations.outcomes import Violation, require
+
+SITUATIONS = {
+    "unreplicated-tail": "A leader is deposed with records that its successor lacks.",
+    "competing-tails": "Two leaders write different records at one offset, and neither is committed.",
+    "elected-before-truncation": "A replica is elected before it has followed the previous leader, so an older epoch's records win.",
+    "epoch-without-records": "A leader is replaced before any of its records is committed.",
+    "missed-epochs": "A running follower misses at least two leader epochs.",
+    "joiner-elected": "A replica is elected right after it has joined the ISR.",
+    "below-minimum-isr": "A leader gets writes while its ISR is below the minimum.",
+    "elected-outside-isr": "The last in-sync replica fails, and a replica outside the ISR takes over.",
+    "election-during-reassignment": "The leader changes while an added replica is catching up.",
+    "retry-of-uncommitted-batch": "A batch that a deposed leader had appended is retried at its successor.",
+    "end-offset-of-new-leader": "A new leader is queried for the end offset before its high watermark has caught up.",
+    "follower-read": "A consumer reads from a follower.",
+    "replicas-compared": "Every replica is read to its end, and compared with the others and with all acknowledgements.",
+}
+JOINED_RECENTLY_S = 0.5
+STEPS_KEPT = 400
+
+
+class Entry(NamedTuple):
+    value: str
+    epoch: int  # -1 if it is unknown
+    source: str  # describes how a client learned of it
+    time_ns: int
+
+
+class PartitionModel:
+    def __init__(self, at: Partition, reached: Callable[[str], None]):
+        self.at = at
+        self.roles = Roles()
+        self.end = 0  # every record that is known to be committed is below it
+        self.joined: dict[int, float] = {}  # when each replica was seen to enter the ISR
+        self.steps: deque[tuple[int, str]] = deque(maxlen=STEPS_KEPT)
+        self.since_ns = 0  # the time of the observation that a violation contradicts
+        self._reached = reached
+        self._acknowledged: dict[int, Entry] = {}
+        self._read: dict[int, Entry] = {}
+        self._offsets: dict[str, int] = {}
+        self._appended: dict[int, dict[str, int]] = {}  # with acks=1: by offset, each value with its leader epoch
+        self._elections: set[int] = set()  # the epochs that began with a new leader
+        self._added: set[int] = set()  # replicas that have never been in sync
+        self._end_offsets: deque[tuple[int, int, int]] = deque(maxlen=50)  # offset, leader epoch, time of the response
+
+    def note(self, step: str) -> None:
+        self.steps.append((time.monotonic_ns(), step))
+
+    def on_roles(self, roles: Roles) -> None:
+        before, now = self.roles, time.monotonic()
+        if roles.epoch < before.epoch or roles.leader < 0:
+            return
+        self.roles = roles
+        if (roles.leader, roles.epoch, set(roles.isr)) != (before.leader, before.epoch, set(before.isr)):
+            self.note(f"n{roles.leader} leads{f' in epoch {roles.epoch}' * (roles.epoch >= 0)} with the ISR {sorted(roles.isr)}")
+        if not before.replicas:
+            return
+        self._added = (self._added | set(roles.replicas) - set(before.replicas)) & set(roles.replicas) - set(roles.isr)
+        if roles.leader != before.leader:
+            self._elections.add(roles.epoch)
+            if now - self.joined.get(roles.leader, 0) < JOINED_RECENTLY_S:
+                self._reached("joiner-elected")
+            if len(before.isr) == len(roles.isr) == 1:
+                self._reached("elected-outside-isr")
+            if self._added:
+                self._reached("election-during-reassignment")
+        self.joined.update(dict.fromkeys(set(roles.isr) - set(before.isr), now))
+
+    def on_appended(self, node: int, epoch: int, offset: int, value: str) -> None:
+        self.note(f"n{node} appended {value} at offset {offset} (acks=1)")
+        self._appended.setdefault(offset, {})[value] = epoch
+
+    def on_acknowledged(self, node: int, offset: int, value: str) -> None:
+        entry = Entry(value, -1, f"n{node} acknowledged {value} at offset {offset} (acks=all)", time.monotonic_ns())
+        self.note(entry.source)
+        self._agree(self._acknowledged.setdefault(offset, entry), entry, "lost-write")
+        self._agree(self._read.get(offset, entry), entry, "inconsistent-offsets")
+        self.end = max(self.end, offset + 1)
+
+    def on_read(self, node: int, offset: int, value: str, epoch: int) -> None:
+        entry = Entry(value, epoch, f"n{node} delivered {value} of epoch {epoch} at offset {offset}", time.monotonic_ns())
+        self._agree(self._acknowledged.get(offset, entry), entry, "lost-write")
+        self._agree(self._read.setdefault(offset, entry), entry, "inconsistent-offsets")
+        first = self._offsets.setdefault(value, offset)
+        require(first == offset, "duplicate", f"{self.at} delivered {value} at the offsets {first} and {offset}")
+        self.end = max(self.end, offset + 1)
+        discarded = [of_epoch for other, of_epoch in self._appended.pop(offset, {}).items() if other != value]
+        if discarded:
+            self._reached("unreplicated-tail")
+        if len(discarded) > 1:
+            self._reached("competing-tails")
+        if max(discarded, default=-1) > epoch >= 0:
+            self._reached("elected-before-truncation")
+        if not self._elections.isdisjoint(range(self._read.get(offset - 1, entry).epoch + 1, min(epoch, self.roles.epoch))):
+            self._reached("epoch-without-records")
+
+    def on_end_offset(self, node: int, epoch: int, offset: int, sent_ns: int) -> None:
+        """A deposed leader may return less than its successor, so only the responses of epochs up to its own count."""
+        for earlier, its_epoch, time_ns in self._end_offsets:
+            if earlier > offset and its_epoch <= epoch and time_ns < sent_ns:
+                self.since_ns = time_ns
+                text = (
+                    f"the end offset of {self.at} was {earlier} in epoch {its_epoch}, and then n{node} returned {offset} in epoch {epoch}"
+                )
+                raise Violation("end-offset-regression", text)
+        self._end_offsets.append((offset, epoch, time.monotonic_ns()))
+
+    def _agree(self, earlier: Entry, later: Entry, violated: str) -> None:
+        if earlier.value != later.value or (earlier.epoch != later.epoch and min(earlier.epoch, later.epoch) >= 0):
+            self.since_ns = earlier.time_ns
+            raise Violation(violated, f"in {self.at}, {earlier.source}, and then {later.source}")

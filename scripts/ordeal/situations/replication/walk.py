@@ -1,0 +1,244 @@
+"""Random writes, elections and reassignments on many partitions at once. They have every order of replicas, so that one fault meets a
+broker in every role. The methods that return a delay are each called repeatedly, by a thread of their own.
+"""
+
+import contextlib
+import functools
+import itertools
+import random
+import threading
+import time
+from collections import Counter
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
+
+from ordeal.kafka.error_codes import Error
+from ordeal.situations.clients.logs import Batch, batch_of, complete_batches, keys_of
+from ordeal.situations.clients.producers import Producer
+from ordeal.situations.cluster import Partition
+from ordeal.situations.episode import Episode
+from ordeal.situations.outcomes import Journal, NotReached, Violation, require
+from ordeal.situations.replication.model import PartitionModel
+
+PARTITIONS = 18
+TICK_S = 0.06
+WRITERS = 3  # per broker, with acks=all; a connection is blocked until its write is acknowledged
+FOLLOWER_FETCH = 11  # from this version on, a consumer may fetch from any replica
+DEBUGGING_REPLICA = -2  # reads any replica of an older broker, including its uncommitted records
+STEPS_SHOWN = 40
+
+
+@dataclass(eq=False)
+class Subject:
+    model: PartitionModel
+    election_rate: float  # per tick
+    reassigned: bool
+    positions: Counter[int] = field(default_factory=Counter)  # of the consumer on each replica
+    unacknowledged: tuple[Batch, int] | None = None  # the idempotent producer's batch, and the broker that got it first
+    sequence: int = 0
+    sending: threading.Lock = field(default_factory=threading.Lock)
+    elected_at: float = 0
+    violated: bool = False
+
+
+class Walk:
+    def __init__(self, episode: Episode, journal: Journal):
+        self.steady = True  # no leader or replica is moved
+        self.episode, self._cluster, self._journal = episode, episode.cluster, journal
+        self._topic, self._random = episode.name, episode.random
+        self._values = itertools.count(1)
+        self._lock = threading.RLock()
+        self._seen: set[tuple[str, int]] = set()
+        orders = list(itertools.permutations(self._cluster.nodes, min(3, len(self._cluster.nodes))))
+        orders = list(itertools.islice(itertools.cycle(self._random.sample(orders, len(orders))), PARTITIONS))
+        episode.create_topic(orders, {"segment.ms": 5000})
+        self._producer = Producer(episode)
+        self._subjects = [
+            Subject(PartitionModel(Partition(self._topic, n), functools.partial(self._reach, n)), self._random.choice((0.04, 0.1)), n >= 12)
+            for n in range(PARTITIONS)
+        ]
+
+    def _reach(self, partition: int, situation: str) -> None:
+        if (situation, partition) not in self._seen:
+            self._seen.add((situation, partition))
+            self._journal.record_reached(situation)
+
+    @contextlib.contextmanager
+    def _checking(self, subject: Subject) -> Iterator[PartitionModel]:
+        """Records the first violation of each partition."""
+        with self._lock:
+            model = subject.model
+            try:
+                yield model
+            except Violation as violation:
+                if not subject.violated:
+                    subject.violated, since = True, model.since_ns or time.monotonic_ns()
+                    before = [step for at, step in model.steps if at <= since][-STEPS_SHOWN // 2 :]
+                    after = [step for at, step in model.steps if at > since][: STEPS_SHOWN // 2]
+                    self._journal.record_violation("replicas-compared", self._topic, violation, since, before + after)
+
+    def _refresh(self) -> None:
+        found = self._cluster.partitions(self._topic)
+        with self._lock:
+            for subject in self._subjects:
+                subject.model.on_roles(found.get(subject.model.at.number, subject.model.roles))
+
+    def has_evicted(self, node: int) -> bool:
+        """Whether the broker has left every ISR that has another member."""
+        return all(node not in roles.isr or len(roles.isr) == 1 for roles in self._cluster.partitions(self._topic).values())
+
+    def is_replicated(self) -> bool:
+        found = self._cluster.partitions(self._topic)
+        return all(set(roles.isr) == set(roles.replicas) for number, roles in found.items() if not self._subjects[number].reassigned)
+
+    def inspect_metadata(self, node: int) -> None:
+        for number, stale in self._cluster.metadata(node, self._topic).items():
+            if node in stale.replicas and 0 <= stale.epoch <= self._subjects[number].model.roles.epoch - 2:
+                self._reach(number, "missed-epochs")
+
+    def elect(self) -> float:
+        self._refresh()
+        if self.steady or not self._cluster.elects:
+            return 2 * TICK_S
+        leaders, replicas, now = {}, {}, time.monotonic()
+        for subject in self._subjects:
+            model, roles = subject.model, subject.model.roles
+            followers = [node for node in roles.isr if node != roles.leader and node not in self._cluster.absent]
+            joiners = [node for node in followers if now - model.joined.get(node, 0) < 4 * TICK_S]
+            rate = 0.25 if joiners or now - subject.elected_at < 5 * TICK_S else subject.election_rate  # elections come in bursts
+            if followers and self._random.random() < rate:
+                leaders[model.at], subject.elected_at = self._random.choice(joiners or followers), now
+            elif subject.reassigned and len(self._cluster.nodes) > 2 and self._random.random() < 0.08:
+                others = [node for node in self._cluster.nodes if node not in roles.replicas]
+                grown = [*roles.replicas, *self._random.sample(others, min(1, len(others)))]
+                replicas[model.at] = self._random.sample(roles.replicas, 2) if len(roles.replicas) > 2 else grown
+                model.note(f"a reassignment to {replicas[model.at]} is requested")
+        if (in_use := sorted(set().union(*self._cluster.in_use.copy().values()))) and self._random.random() < 0.3:
+            at = self._random.choice(in_use)
+            leaders[at] = self._random.choice(self._cluster.roles(at, refresh=False).isr or self._cluster.nodes)
+        if replicas:
+            self._cluster.reassign(replicas)
+        if leaders:
+            self._cluster.elect(leaders)
+            self.episode.sleep(TICK_S / 3)
+            self._refresh()
+        return TICK_S / 2 * self._cluster.patience
+
+    def write(self, node: int, acks: int) -> float:
+        """An absent broker gets writes for every partition, because it may not know that it was deposed."""
+        led = [one for one in self._subjects if one.model.roles.leader == node or node in self._cluster.absent]
+        with contextlib.ExitStack() as locks:
+            sent = {}
+            for subject in (one for one in led if random.random() < 0.4 and not one.violated):
+                sent[subject] = batch_of({f"v{next(self._values)}": ""})
+                if acks == -1 and subject.model.roles.leader == node and subject.sending.acquire(blocking=False):
+                    locks.callback(subject.sending.release)
+                    header = {"ProducerId": self._producer.id, "ProducerEpoch": self._producer.epoch, "BaseSequence": subject.sequence}
+                    subject.unacknowledged = subject.unacknowledged or (sent[subject] | header, node)
+                    sent[subject] = subject.unacknowledged[0]
+            if sent:
+                self._produce(node, acks, sent)
+        return (
+            TICK_S * self._cluster.patience * (1.5 if acks == 1 else 1.5 * WRITERS) * (4 if self.steady else 1) * random.uniform(0.5, 1.5)
+        )
+
+    def _produce(self, node: int, acks: int, sent: Mapping[Subject, Batch]) -> set[Subject]:
+        """Returns the partitions that have acknowledged their batch."""
+        epochs, ends = {one: one.model.roles.epoch for one in sent}, {one: one.model.end for one in sent}
+        partitions = [{"Index": subject.model.at.number, "Records": batch} for subject, batch in sent.items()]
+        request = {
+            "Acks": acks,
+            "TimeoutMs": 500 * self._cluster.patience,
+            "TopicData": [{"Name": self._topic, "PartitionData": partitions}],
+        }
+        acknowledged = set()
+        for topic in self._cluster.call(node, "Produce", request).get("Responses", ()):
+            for row in topic["PartitionResponses"]:
+                subject, offset = self._subjects[row["Index"]], row["BaseOffset"]
+                if row["ErrorCode"] == Error.NOT_ENOUGH_REPLICAS:
+                    self._reach(row["Index"], "below-minimum-isr")
+                if row["ErrorCode"]:
+                    continue
+                acknowledged.add(subject)
+                if subject.unacknowledged and subject.unacknowledged[0] is sent[subject]:
+                    if subject.unacknowledged[1] != node and offset < ends[subject]:
+                        self._reach(row["Index"], "retry-of-uncommitted-batch")
+                    subject.unacknowledged, subject.sequence = None, subject.sequence + 1
+                with self._checking(subject) as model:
+                    if acks == 1:
+                        model.on_appended(node, -1 if node in self._cluster.absent else epochs[subject], offset, *keys_of(sent[subject]))
+                    else:
+                        model.on_acknowledged(node, offset, *keys_of(sent[subject]))
+                        text = f"n{node} acknowledged a new record at offset {offset} of {model.at}, below committed ones"
+                        require(offset >= ends[subject] or "ProducerId" in sent[subject], "lost-write", text)
+        return acknowledged
+
+    def read(self, node: int) -> float:
+        any_replica = self._cluster.version("Fetch") >= FOLLOWER_FETCH
+        led = [subject for subject in self._subjects if subject.model.roles.leader == node]
+        again = random.choice(self._subjects)  # a replica may have changed what it has delivered
+        again.positions[node] = max(0, again.positions[node] - random.randint(1, 10))
+        self._fetch(node, [one for one in self._subjects if one in led or (any_replica and random.random() < 0.3)])
+        if led and self._cluster.version("ListOffsets") >= 4:  # the request then carries the leader epoch
+            self._list_end_offsets(node, {one.model.at.number: one.model.roles.epoch for one in led})
+        return 1.5 * TICK_S * self._cluster.patience
+
+    def _fetch(self, node: int, subjects: list[Subject], replica_id: int = -1) -> None:
+        partitions = [
+            {"Partition": one.model.at.number, "FetchOffset": one.positions[node], "PartitionMaxBytes": 1 << 16} for one in subjects
+        ]
+        request = {"ReplicaId": replica_id, "Topics": [{"Topic": self._topic, "Partitions": partitions}]}
+        for topic in self._cluster.call(node, "Fetch", request).get("Responses", ()) if subjects else ():
+            for row in topic["Partitions"]:
+                subject = self._subjects[row["PartitionIndex"]]
+                with self._checking(subject) as model:
+                    for batch in () if row["ErrorCode"] else complete_batches(row):
+                        offset, position = batch["BaseOffset"], subject.positions[node]
+                        require(offset <= position, "poll-skip", f"n{node} delivered offset {offset} of {model.at} in place of {position}")
+                        for record in batch["Records"]:
+                            model.on_read(node, offset + record["OffsetDelta"], record["Key"], batch["PartitionLeaderEpoch"])
+                        subject.positions[node] = max(position, offset + batch["LastOffsetDelta"] + 1)
+                        if self.steady and model.roles.leader != node and replica_id == -1:
+                            self._reach(model.at.number, "follower-read")
+
+    def _list_end_offsets(self, node: int, epochs: Mapping[int, int]) -> None:
+        partitions = [{"PartitionIndex": number, "CurrentLeaderEpoch": epoch, "Timestamp": -1} for number, epoch in epochs.items()]
+        request, sent_ns = {"ReplicaId": -1, "Topics": [{"Name": self._topic, "Partitions": partitions}]}, time.monotonic_ns()
+        for topic in self._cluster.call(node, "ListOffsets", request).get("Topics", ()):
+            for row in topic["Partitions"]:
+                number = row["PartitionIndex"]
+                if row["ErrorCode"] == Error.OFFSET_NOT_AVAILABLE:
+                    self._reach(number, "end-offset-of-new-leader")
+                elif not row["ErrorCode"] and epochs[number] >= 0:
+                    with self._checking(self._subjects[number]) as model:
+                        model.on_end_offset(node, epochs[number], row["Offset"], sent_ns)
+
+    def compare_replicas(self) -> None:
+        """Appends a last record to each partition, and reads every replica up to it. No other method may be running."""
+        replica_id = -1 if self._cluster.version("Fetch") >= FOLLOWER_FETCH else DEBUGGING_REPLICA
+        unwritten = {subject for subject in self._subjects if not subject.violated}
+
+        def is_written() -> bool:
+            self._refresh()
+            for node in {subject.model.roles.leader for subject in unwritten}:
+                sent = {one: batch_of({f"v{next(self._values)}": ""}) for one in unwritten if one.model.roles.leader == node}
+                unwritten.difference_update(self._produce(node, -1, sent))
+            return not unwritten
+
+        def unread(node: int) -> list[Subject]:
+            intact = (subject for subject in self._subjects if not subject.violated)
+            return [one for one in intact if node in one.model.roles.isr and one.positions[node] < one.model.end]
+
+        def read_on() -> int:
+            """Returns the number of records that were read, or 1 if none remain."""
+            self._refresh()
+            before = sum(subject.positions.total() for subject in self._subjects)
+            for node in self._cluster.nodes:
+                self._fetch(node, unread(node), replica_id)
+            return sum(subject.positions.total() for subject in self._subjects) - before or not any(map(unread, self._cluster.nodes))
+
+        self.episode.until(is_written, Violation("stalled", f"{self._topic} acknowledges no write although the cluster is healthy"))
+        for subject in self._subjects:
+            subject.positions.clear()
+        while any(map(unread, self._cluster.nodes)):
+            self.episode.until(read_on, NotReached("an in-sync replica could not be read to its end"))

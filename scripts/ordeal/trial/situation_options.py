@@ -1,0 +1,60 @@
+"""Decides whether a trial has situations, and adds what they need to its specification."""
+
+import argparse
+
+from ordeal import targets
+from ordeal.arguments import setting
+from ordeal.config import plans
+from ordeal.config.catalog import plan_text
+from ordeal.config.settings import DEFAULTS
+from ordeal.config.spec import Spec
+from ordeal.errors import meant, usage
+from ordeal.situations import catalog, rounds
+from ordeal.situations.outcomes import KNOWN_DEFECTS
+
+PLAN = "situations"
+DEFAULT_FROM_S = 30
+HELP = "docs/reference/situations.md lists them"
+
+
+def add_options(parser: argparse.ArgumentParser) -> None:
+    text = "do not fail if a situation shows this known defect of Apache Kafka, which the verdict names; can be repeated"
+    parser.add_argument("--accept", action="append", default=[], metavar="DEFECT", help=text)
+
+
+def apply(spec: Spec, arguments: argparse.Namespace, plan: plans.Plan) -> None:
+    for name in arguments.accept:
+        if name not in KNOWN_DEFECTS:
+            raise usage(f"--accept: there is no known defect {name!r}{meant(name, KNOWN_DEFECTS)}", HELP)
+    given = [*plan.fields.get("cluster", {}).get("config", ()), *dict(map(setting, arguments.settings))]
+    obstacle = _obstacle(spec, given)
+    if arguments.plan is None and not spec.script and not obstacle and _suits_default(spec):
+        plan = plans.parse(plan_text(PLAN).encode(), PLAN)
+        spec.plan_name, spec.plan_text, spec.places, spec.min_faults = plan.name, plan.text, plan.places, plan.fields["min_faults"]
+    spec.situations, spec.accepted_defects = plan.fields.get("situations", []), arguments.accept
+    if not spec.situations:
+        if spec.accepted_defects:
+            raise usage(f"--accept applies to situations, but plan {plan.name} has none", "add --plan situations")
+        return
+    for name in spec.situations:
+        if name not in catalog.NAMES:
+            raise usage(f"{plan.places['situations']}: situations: {name!r} is unknown{meant(name, catalog.NAMES)}", HELP)
+    if obstacle:
+        raise usage(f"plan {plan.name}: situations are not supported with {obstacle}", "use --plan mixed")
+    spec.faults = list(rounds.FAULTS)
+    spec.settings |= catalog.BROKER_SETTINGS
+
+
+def _suits_default(spec: Spec) -> bool:
+    """A named workload, client or guarantee, a short trial and a limit on outages were chosen with the faults of `mixed` in mind."""
+    is_usual = (spec.target, spec.plan_name, spec.workload) == (targets.DEFAULT, DEFAULTS["plan"], DEFAULTS["workload"])
+    is_usual = is_usual and spec.client == DEFAULTS["client"] and spec.promises == "declared"
+    return is_usual and spec.nodes >= 3 and spec.time_s >= DEFAULT_FROM_S and not spec.max_unavailable_s
+
+
+def _obstacle(spec: Spec, given_settings: list[str]) -> str:
+    if not targets.find(spec.target).controlled:
+        return f"--target {spec.target}, because they need brokers that the trial starts"
+    if conflicts := catalog.conflicting_settings(given_settings):
+        return f"the setting {conflicts[0]}, because their checks depend on its value"
+    return "--app" if spec.app else "--until-checked" if spec.until_checked is not None else ""

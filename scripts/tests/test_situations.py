@@ -1,0 +1,172 @@
+"""Which trials have situations, how their outcomes enter the verdict, and the model of a replicated partition."""
+
+import time
+
+import pytest
+
+from ordeal.commands import run
+from ordeal.errors import HARNESS, USAGE, OrdealError
+from ordeal.situations import catalog, rounds
+from ordeal.situations.cluster import Partition, Roles
+from ordeal.situations.outcomes import FILE, Journal, Violation
+from ordeal.situations.replication.model import PartitionModel
+from ordeal.trial import options, situation_verdict
+
+
+def resolve(*words):
+    return options.resolve(run.parser().parse_args(words))
+
+
+@pytest.mark.parametrize("words", ["", "--time 30s", "--nodes 5", "--set num.io.threads=2", "--plan situations --nodes 1 --target kafka"])
+def test_these_trials_have_situations(words):
+    spec = resolve(*words.split())
+    assert (spec.plan_name, spec.situations, spec.min_faults) == ("situations", ["all"], 2)
+    assert spec.settings.items() >= catalog.BROKER_SETTINGS.items()
+
+
+@pytest.mark.parametrize(
+    "words",
+    ["--plan mixed", "--time 29s", "--nodes 2", "--workload txn", "--acks 1", "--until-checked", "--max-unavailable 9s", "--target kafka",
+     "--set unclean.leader.election.enable=true", "--set producer.id.expiration.ms=10", "--promise client", "--client java"],
+)  # fmt: skip
+def test_these_trials_keep_the_plan_mixed(words):
+    spec = resolve(*words.split())
+    assert (spec.plan_name, spec.situations) == ("mixed", []) and "log.cleaner.backoff.ms" not in spec.settings
+
+
+@pytest.mark.parametrize(
+    ("plan", "words", "message"),
+    [
+        ("situations: [late-wirte]", "", "p.yaml:1:1: situations: 'late-wirte' is unknown; did you mean late-write?"),
+        ("situations: all", "", "situations: a list of names is expected"),
+        ("situations: []", "", "situations: a list of names is expected"),
+        ("situations: [all]\nsteps: []", "", "cannot have `steps` or `random`"),
+        ("situations: [all]\ncluster: {config: {offsets.retention.minutes: 1}}", "", "the setting offsets.retention.minutes"),
+        ("situations: [all]", "--target external --bootstrap localhost:1", "they need brokers that the trial starts"),
+        ("situations: [all]", "--until-checked", "not supported with --until-checked"),
+        ("situations: [all]", "--accept KAFKA-1435", "did you mean KAFKA-14359"),
+        ("steps: []", "--accept KAFKA-14359", "--accept applies to situations"),
+    ],
+)
+def test_bad_usage_is_rejected_with_its_cause(tmp_path, plan, words, message):
+    (tmp_path / "p.yaml").write_text(plan)
+    with pytest.raises(OrdealError) as raised:
+        resolve("--plan", str(tmp_path / "p.yaml"), *words.split())
+    assert raised.value.code == USAGE and message in raised.value.message
+
+
+def test_a_plan_selects_situations_by_name_or_area():
+    assert set(catalog.select(["offsets", "late-write"])) == {*catalog.AREAS["replication"], *catalog.AREAS["offsets"], "late-write"}
+    assert catalog.select(["all"]) == catalog.DESCRIPTIONS and len(set(catalog.NAMES)) == len(catalog.NAMES)
+    assert {name for names in (rounds.OF_LINKS | rounds.OF_PROCESSES).values() for name in names} <= set(catalog.DESCRIPTIONS)
+
+
+def record(directory, *violations, accepted=(), compared=True):
+    journal = Journal(directory, catalog.select(["late-write", "retried-commit"]), accepted)
+    journal.record_missed("retried-commit", "the trial ended")
+    for violation in violations:
+        journal.record_violation("late-write", "situation.late-write.1", violation, 1, ["a step"])
+    if compared:
+        journal.record_reached("replicas-compared")
+    journal.record_end()
+    return journal
+
+
+def checked(directory, accepted=()):
+    verdict = {"verdict": "pass", "sentence": "", "reasons": [], "properties": [], "violations": []}
+    situation_verdict.apply(verdict, directory, accepted, [])
+    return verdict
+
+
+def test_a_situation_that_was_not_reached_is_listed_with_its_reason(tmp_path):
+    record(tmp_path)
+    verdict = checked(tmp_path)
+    assert verdict["verdict"] == "pass" and situation_verdict.reached_line(verdict) == "reached 1 of 15 situations"
+    assert [row["why"] for row in verdict["situations"] if row["name"] == "retried-commit"] == ["the trial ended"]
+
+
+@pytest.mark.parametrize(
+    ("defects", "outcome"),
+    [
+        ([""], "fail"),
+        (["KAFKA-14402"], "pass"),
+        (["KAFKA-14359"], "fail"),
+        (["KAFKA-14402"] * 5 + [""], "fail"),
+        (["", "KAFKA-14402"], "fail"),
+    ],
+)
+def test_only_the_accepted_defect_is_allowed(tmp_path, defects, outcome):
+    journal = record(tmp_path, *(Violation("stalled", "it stalled", defect) for defect in defects), accepted=["KAFKA-14402"])
+    verdict = checked(tmp_path, ["KAFKA-14402"])
+    ((row),) = verdict["properties"]
+    assert (verdict["verdict"], bool(journal.alarm), row["count"]) == (outcome, outcome == "fail", len(defects))
+    assert verdict["violations"][row["first_violation"]]["status"] == row["status"] == ("violated" if outcome == "fail" else "allowed")
+
+
+@pytest.mark.parametrize(
+    ("logged_id", "violated", "defect"),
+    [("1.a", "hanging-transaction", "KAFKA-20734"), ("12.a", "hanging-transaction", None), ("1.a", "corrupt-value", None)],
+)
+def test_a_skipped_marker_is_named_only_if_a_broker_has_logged_it_for_that_episode(tmp_path, logged_id, violated, defect):
+    (tmp_path / "nodes" / "1").mkdir(parents=True)
+    (tmp_path / "nodes" / "1" / "broker.log").write_text(f"while trying to send transaction markers for situation.late-write.{logged_id},")
+    record(tmp_path, Violation(violated, "a reader is stuck"))
+    assert checked(tmp_path)["violations"][0]["defect"] == defect
+
+
+def test_incomplete_evidence_never_passes(tmp_path):
+    assert checked(tmp_path)["verdict"] == "unknown"
+    record(tmp_path, compared=False)
+    assert "the replicas were not compared" in checked(tmp_path)["sentence"]
+    (tmp_path / FILE).unlink()
+    record(tmp_path)
+    complete = (tmp_path / FILE).read_bytes()
+    for size in range(0, len(complete) - 1, 7):
+        (tmp_path / FILE).write_bytes(complete[:size])
+        assert checked(tmp_path)["verdict"] == "unknown"
+
+
+@pytest.mark.parametrize("line", [b"\xff", b"[]", b'{"event": "violation"}', b'{"event": "other"}'])
+def test_a_corrupt_line_is_reported_with_its_place(tmp_path, line):
+    record(tmp_path)
+    (tmp_path / FILE).write_bytes((tmp_path / FILE).read_bytes().replace(b"\n", b"\n" + line + b"\n", 1))
+    with pytest.raises(OrdealError) as raised:
+        checked(tmp_path)
+    assert raised.value.code == HARNESS and f"{FILE}:2:" in raised.value.message
+
+
+def observe(*observations):
+    """Returns the violated property, or else the situations that were recognized."""
+    reached = set()
+    model = PartitionModel(Partition("t", 0), reached.add)
+    try:
+        for method, *arguments in observations:
+            getattr(model, f"on_{method}")(*arguments)
+    except Violation as violation:
+        return violation.property
+    return reached
+
+
+LATER = time.monotonic_ns() + 10**15
+
+
+@pytest.mark.parametrize(
+    ("observations", "outcome"),
+    [
+        ([("acknowledged", 1, 0, "a"), ("read", 2, 0, "a", 0), ("read", 3, 0, "a", 0), ("acknowledged", 2, 0, "a")], set()),
+        ([("acknowledged", 1, 0, "a"), ("read", 2, 0, "b", 1)], "lost-write"),
+        ([("acknowledged", 1, 0, "a"), ("acknowledged", 2, 0, "b")], "lost-write"),
+        ([("read", 1, 0, "a", 0), ("acknowledged", 2, 0, "b")], "inconsistent-offsets"),
+        ([("read", 1, 0, "a", 0), ("read", 2, 0, "a", 1)], "inconsistent-offsets"),
+        ([("read", 1, 0, "a", 0), ("read", 1, 1, "a", 0)], "duplicate"),
+        ([("appended", 1, 0, 0, "a"), ("read", 2, 0, "a", 0)], set()),
+        ([("appended", 1, 0, 0, "a"), ("read", 2, 0, "b", 1)], {"unreplicated-tail"}),
+        ([("appended", 2, 1, 0, "b"), ("read", 1, 0, "a", 0)], {"unreplicated-tail", "elected-before-truncation"}),
+        ([("end_offset", 1, 0, 5, 0), ("end_offset", 2, 1, 4, LATER)], "end-offset-regression"),
+        ([("end_offset", 1, 0, 5, 0), ("end_offset", 2, 1, 4, 0)], set()),  # the requests were concurrent
+        ([("end_offset", 2, 1, 5, 0), ("end_offset", 1, 0, 4, LATER)], set()),  # from a deposed leader
+        ([("roles", Roles(1, 0, [1, 2], [1])), ("roles", Roles(2, 1, [1, 2], [2]))], {"elected-outside-isr"}),
+    ],
+)
+def test_the_model_of_a_partition(observations, outcome):
+    assert observe(*observations) == outcome
