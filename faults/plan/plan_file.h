@@ -14,11 +14,11 @@
 namespace ordeal::plan {
 
 struct PlanFile {
-  Plan plan;                  // min_faults is at least 1 unless the file asks for a run without faults
-  std::string text;           // the decoded file
-  Places places;              // also shows which keys the file has
-  nlohmann::json app;         // the `app` section with every scalar as written; null if there is none
-  nlohmann::json app_values;  // the same section with the numbers and booleans that those scalars spell
+  Plan plan;                            // min_faults is at least 1 unless the file asks for a run without faults
+  std::string text;                     // the decoded file
+  Places places;                        // also shows which keys the file has
+  nlohmann::json app;                   // the `app` section with every scalar as written; null if there is none
+  nlohmann::json app_values;            // the same section with the numbers and booleans that those scalars spell
   std::vector<std::string> situations;  // the harness knows their names, and injects their faults
   bool needs_default_faults = false;
 };

@@ -32,8 +32,9 @@ bool is_librdkafka_thread() {
 void limit_busy_polling() { is_polling_limited() = true; }
 
 // These replace the C library's functions in the whole process. A fortified build of librdkafka calls the second.
-int limited_poll(pollfd* files, nfds_t count, int timeout_ms) __asm__("poll");
-int limited_checked_poll(pollfd* files, nfds_t count, int timeout_ms, std::size_t size) __asm__("__poll_chk");
+extern "C" int limited_poll(pollfd* files, nfds_t count, int timeout_ms) __asm__("poll");
+extern "C" int limited_checked_poll(pollfd* files, nfds_t count, int timeout_ms,
+                                    std::size_t size) __asm__("__poll_chk");
 
 int limited_poll(pollfd* files, nfds_t count, int timeout_ms) {
   static const auto next_poll = reinterpret_cast<decltype(&limited_poll)>(::dlsym(RTLD_NEXT, "poll"));
