@@ -90,6 +90,7 @@ def test_a_situation_that_was_not_reached_is_listed_with_its_reason(tmp_path):
     [
         ([""], "fail"),
         (["KAFKA-14402"], "pass"),
+        (["KAFKA-14402"] * 5, "pass"),
         (["KAFKA-14359"], "fail"),
         (["KAFKA-14402"] * 5 + [""], "fail"),
         (["", "KAFKA-14402"], "fail"),

@@ -87,11 +87,11 @@ def _add_violation(verdict: Row, event: Row, is_accepted: bool, faults: list[Row
     row = _property(verdict, name)
     is_undecided = row["status"] == "unknown" and row.get("checked", True)
     row.update(checked=True, count=row["count"] + 1, violated=row["violated"] + (not is_accepted))
+    if number > EXAMPLES:
+        return
     if row["status"] != "violated" and not (is_accepted and is_undecided):
         why = f"--accept {defect}" if is_accepted else f"it was violated in the situation {event['situation']}"
         row.update(status=status, promised="allowed" if is_accepted else "promised", why=why, first_violation=len(verdict["violations"]))
-    if number > EXAMPLES:
-        return
     active = [
         one["id"]
         for one in faults
