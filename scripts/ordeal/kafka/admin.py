@@ -8,13 +8,13 @@ from collections.abc import Callable, Collection, Mapping
 from ordeal.errors import OrdealError, usage
 from ordeal.kafka import codec, schema
 from ordeal.kafka.connection import Connection, Disconnected, NoResponse
+from ordeal.kafka.error_codes import Error
 from ordeal.kafka.primitives import Malformed
 from ordeal.kafka.security import LoginFailed
 
 Endpoint = tuple[str, int]
 Dial = Callable[[Endpoint, float], socket.socket]
 TIMEOUT_S, DISCOVERY_S, HEALTH_S = 30, 10, 3
-TOPIC_ALREADY_EXISTS = 36
 BAD_REQUESTS = (17, 37, 38, 40, 42, 44)  # name, partitions, replicas, settings, request, policy
 
 
@@ -82,7 +82,7 @@ def create_topics(at: Endpoint, topics: Mapping[str, int], dial: Dial = socket.c
             raise usage(f"topic {name}: it cannot have {partitions} partitions")
         wanted = {"Name": name, "NumPartitions": partitions, "ReplicationFactor": -1}
         (result,) = call(at, "CreateTopics", 5, {"Topics": [wanted]}, dial=dial)["Topics"]
-        if result["ErrorCode"] == TOPIC_ALREADY_EXISTS:
+        if result["ErrorCode"] == Error.TOPIC_ALREADY_EXISTS:
             await_served([at], [name], dial)
             has = next(len(topic["Partitions"]) for topic in _metadata(at, dial)["Topics"] if topic["Name"] == name)
             if partitions not in (has, -1):

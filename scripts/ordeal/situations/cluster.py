@@ -41,9 +41,9 @@ class Roles(NamedTuple):
 class Cluster:
     """It is thread-safe. The director and its rounds record here what they do to the brokers."""
 
-    def __init__(self, brokers: Mapping[int, Endpoint], dial: Dial, patience: int):
+    def __init__(self, brokers: Mapping[int, Endpoint], dial: Dial, time_scale: int):
         self.nodes = sorted(brokers)
-        self.patience = patience  # the factor by which this broker's timeouts are longer than those of Ordeal's
+        self.time_scale = time_scale  # the factor by which this broker's timeouts are longer than those of Ordeal's
         self.absent: frozenset[int] = frozenset()  # down, paused or isolated, so their metadata may be stale
         self.failures_begun = self.failures_ended = 0
         self.restarts: Counter[int] = Counter()
@@ -108,7 +108,7 @@ class Cluster:
                 connection = connection or Connection(self._dial(self._brokers[node], TIMEOUT_S))
                 on_error.callback(connection.close)
                 connection.send(api, version, body)
-                response = connection.receive(TIMEOUT_S * self.patience)
+                response = connection.receive(TIMEOUT_S * self.time_scale)
                 on_error.pop_all()
         except (OSError, Disconnected, LoginFailed):
             self._disconnect(node)
@@ -168,17 +168,17 @@ class Cluster:
         """None cancels a reassignment. The metadata shows whether a request has taken effect."""
         rows = _by_topic((at, {"PartitionIndex": at.number, "Replicas": nodes and list(nodes)}) for at, nodes in replicas.items())
         topics = [{"Name": topic, "Partitions": partitions} for topic, partitions in rows.items()]
-        self.call(self.controller(), "AlterPartitionReassignments", {"TimeoutMs": 1000 * self.patience, "Topics": topics})
+        self.call(self.controller(), "AlterPartitionReassignments", {"TimeoutMs": 1000 * self.time_scale, "Topics": topics})
 
     def elect(self, leaders: Mapping[Partition, int]) -> None:
         """Makes each node the preferred replica, and requests a clean election."""
         self.reassign({at: sorted(self.roles(at, False).replicas, key=leader.__ne__) for at, leader in leaders.items()})
         topics = [{"Topic": topic, "Partitions": numbers} for topic, numbers in _by_topic((at, at.number) for at in leaders).items()]
-        self.call(self.controller(), "ElectLeaders", {"TimeoutMs": 1000 * self.patience, "TopicPartitions": topics})
+        self.call(self.controller(), "ElectLeaders", {"TimeoutMs": 1000 * self.time_scale, "TopicPartitions": topics})
 
     def elect_preferred(self) -> None:
         if self.elects:
-            self.call(self.controller(), "ElectLeaders", {"TimeoutMs": 1000 * self.patience, "TopicPartitions": None})
+            self.call(self.controller(), "ElectLeaders", {"TimeoutMs": 1000 * self.time_scale, "TopicPartitions": None})
 
 
 def _by_topic(rows: Iterable[tuple[Partition, Any]]) -> dict[str, list[Any]]:

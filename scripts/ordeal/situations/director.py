@@ -87,7 +87,7 @@ class Director:
         versions = itertools.cycle(chance.sample((1, 2), 2) if cluster.features.get("transaction.version", 0) >= 2 else (1,))
         topic, topics, rest_s = "", 0, chance.uniform(0, 2)
         for number in itertools.count(1):
-            is_last = topics >= TOPICS_MAX or cluster.faults_over.wait(rest_s * cluster.patience)
+            is_last = topics >= TOPICS_MAX or cluster.faults_over.wait(rest_s * cluster.time_scale)
             if is_last:
                 self._recovered.wait()
             name, variation = f"{TOPIC_PREFIX}{situation}.{number}", QUIET if is_last else next(variations)
@@ -156,6 +156,6 @@ class Director:
                 chosen(rounds)
                 self.round, walk.steady = "recovery", True
                 rounds.recover()
-            deadline = time.monotonic() + REST_MAX_S * self._cluster.patience
+            deadline = time.monotonic() + REST_MAX_S * self._cluster.time_scale
             while self.served_share < SERVED_SHARE and time.monotonic() < deadline:
                 rounds.wait(0.2)

@@ -23,6 +23,7 @@ STALL_S = 15  # without progress, after the cluster has recovered from the last 
 STALL_ATTEMPTS = 30  # in that time, so that a stall of the whole machine does not count
 RESTART_WAIT_S = 10
 WAIT_FOR_MEMBERS = ("JoinGroup", "SyncGroup")
+WITHOUT_REPLICA = (Error.NOT_LEADER_OR_FOLLOWER, Error.UNKNOWN_TOPIC_OR_PARTITION, Error.REPLICA_NOT_AVAILABLE)
 STEPS_KEPT = 40
 TOPIC_SETTINGS = {
     "cleanup.policy": "delete",
@@ -101,10 +102,10 @@ class Episode:
         while not (result := done()):
             if (calm_since := self.cluster.calm_since) is not None:
                 calm_attempts += 1
-                if calm_attempts > STALL_ATTEMPTS and time.monotonic() - max(began, calm_since) > STALL_S * self.cluster.patience:
+                if calm_attempts > STALL_ATTEMPTS and time.monotonic() - max(began, calm_since) > STALL_S * self.cluster.time_scale:
                     raise stalled
             self.sleep(pause)
-            pause = min(2 * pause, 0.25 * self.cluster.patience)
+            pause = min(2 * pause, 0.25 * self.cluster.time_scale)
         return result
 
     def during_faults(self, found: Callable[[], Result | None], what: str) -> Result:
@@ -178,7 +179,7 @@ class Episode:
             "Assignments": [{"PartitionIndex": number, "BrokerIds": list(nodes)} for number, nodes in enumerate(assignments)],
             "Configs": [{"Name": name, "Value": str(value)} for name, value in configs.items()],
         }
-        reply = self.call(None, "CreateTopics", {"Topics": [topic], "timeoutMs": 2000 * self.cluster.patience}, f"create {self.name}")
+        reply = self.call(None, "CreateTopics", {"Topics": [topic], "timeoutMs": 2000 * self.cluster.time_scale}, f"create {self.name}")
         if reply.error != Error.TOPIC_ALREADY_EXISTS:
             reply.ok()
         self.topics_created += 1
@@ -222,7 +223,7 @@ class Episode:
     def _await_restart(self, nodes: Sequence[int]) -> list[int]:
         cluster = self.cluster
         self.variation = ELECTION  # for the episode's later failovers
-        before, deadline = dict(cluster.restarts), time.monotonic() + RESTART_WAIT_S * cluster.patience
+        before, deadline = dict(cluster.restarts), time.monotonic() + RESTART_WAIT_S * cluster.time_scale
         while time.monotonic() < deadline and not cluster.faults_over.wait(0.1):
             if restarted := [node for node in nodes if cluster.restarts[node] > before.get(node, 0)]:
                 self.note(f"{', '.join(f'n{node}' for node in restarted)} restarted")
@@ -257,6 +258,9 @@ class Episode:
 
         def has(replicas: list[int]) -> bool:
             self.cluster.reassign({at: replicas})
+            fetch = {"Topics": [{"Topic": at.topic, "Partitions": [{"Partition": at.number, "PartitionMaxBytes": 1}]}]}
+            if node not in replicas and first_error(self.cluster.call(node, "Fetch", fetch)) not in WITHOUT_REPLICA:
+                return False  # a broker that applies both reassignments together keeps its log
             return set(self.cluster.roles(at).isr) == set(replicas) == set(self.cluster.roles(at, refresh=False).replicas)
 
         others = [other for other in before.replicas if other != node]

@@ -104,13 +104,13 @@ class Rounds:
 
     def recover(self) -> None:
         """Waits for full ISRs, and spreads the leaders again. The end of the trial reports a cluster that does not recover."""
-        deadline = time.monotonic() + RECOVERY_S * self._cluster.patience
+        deadline = time.monotonic() + RECOVERY_S * self._cluster.time_scale
         while time.monotonic() < deadline and not self._walk.is_replicated():
             self.wait(0.1)
         self._cluster.elect_preferred()
 
     def wait(self, seconds: float) -> None:
-        if self._cluster.faults_over.wait(seconds * self._cluster.patience**0.5):
+        if self._cluster.faults_over.wait(seconds * self._cluster.time_scale**0.5):
             raise TimeIsUp
 
     def _fail_process(self, verb: str, down_s: float) -> None:
@@ -126,7 +126,7 @@ class Rounds:
     def _absent(self, node: int, fault: Fault) -> Iterator[None]:
         """Injects a fault that takes a broker out of the cluster, and waits until it has left the ISRs."""
         with self._cluster.failing(node), self._faults(fault):
-            deadline = time.monotonic() + EVICTION_S * self._cluster.patience
+            deadline = time.monotonic() + EVICTION_S * self._cluster.time_scale
             while len(self._cluster.nodes) > 2 and time.monotonic() < deadline and not self._walk.has_evicted(node):
                 self.wait(0.1)
             yield
@@ -140,7 +140,7 @@ class Rounds:
         return self._faults(*(one for (a, b), by in zip(links, delays_ms) if by for one in self._delay([a], [b], by, "replication")))
 
     def _delay(self, senders: list[int], receivers: list[int], by_ms: int, listener: str) -> list[Fault]:
-        params = {"by": f"{round(by_ms * self._cluster.patience**0.5)}ms", "listeners": [listener]}
+        params = {"by": f"{round(by_ms * self._cluster.time_scale**0.5)}ms", "listeners": [listener]}
         return [{"do": "net.delay", "on": {"from": _hosts(senders), "to": _hosts(receivers)}, "params": params}] * can_delay_links()
 
     def _isolation(self, node: int, listener: str) -> Fault:

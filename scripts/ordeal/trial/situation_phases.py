@@ -1,15 +1,14 @@
 """The part of a trial that works through the situations of its plan."""
 
 import contextlib
-import socket
 import time
 from pathlib import Path
 from typing import Any
 
 from ordeal import layout
 from ordeal.config import plans
+from ordeal.credentials import secured
 from ordeal.errors import OrdealError
-from ordeal.kafka.admin import Endpoint
 from ordeal.situations import catalog, rounds
 from ordeal.situations.cluster import Cluster
 from ordeal.situations.director import Director
@@ -36,17 +35,13 @@ class SituationPhases:
         self._began = self._ticked = self._progressed = time.monotonic()
         self._acknowledged, self._served_s = 0, 0.0
         with contextlib.ExitStack() as resources:
-            self._dialer = resources.enter_context(dialer_process.opened(monitor.nemesis, run))
+            dial = secured(resources.enter_context(dialer_process.opened(monitor.nemesis, run)).dial, target.credentials)
             brokers = {node: (target.address(node), layout.CLIENT_PORT) for node in target.nodes()}
-            self._director = Director(Cluster(brokers, self._dial, target.patience), self.journal, target.spec.seed)
+            self._director = Director(Cluster(brokers, dial, target.patience), self.journal, target.spec.seed)
             resources.callback(self._director.close)
             self._director.start(self._situations, monitor.nemesis, target.servers())
             self._resources = resources.pop_all()
         monitor.observers.append(self)
-
-    def _dial(self, at: Endpoint, timeout_s: float) -> socket.socket:
-        connected, credentials = self._dialer.dial(at, timeout_s), self._target.credentials
-        return credentials.client.secure(connected, at) if credentials else connected
 
     def event(self, event: dict[str, Any]) -> None:
         """The rounds get the replies to their own commands."""

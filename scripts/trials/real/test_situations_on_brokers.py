@@ -36,7 +36,7 @@ def outcomes(situations, mutations=()):
     settings = catalog.BROKER_SETTINGS | {"offsets.topic.num.partitions": 50, "ordeal.mutations": ",".join(mutations)}
     with Broker(3, settings=settings) as broker:
         brokers = admin.discover_brokers(admin.endpoints(broker.bootstrap))
-        with contextlib.closing(Cluster(brokers, socket.create_connection, patience=2)) as cluster, ThreadPoolExecutor(8) as pool:
+        with contextlib.closing(Cluster(brokers, socket.create_connection, time_scale=2)) as cluster, ThreadPoolExecutor(8) as pool:
             cluster.calm_since = time.monotonic()
             return dict(zip(situations, pool.map(lambda name: outcome_of(cluster, name), situations)))
 

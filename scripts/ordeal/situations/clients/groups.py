@@ -75,7 +75,7 @@ class ClassicMember(Member):
 
     def join(self) -> bool:
         subscription = self._with_topic(b"")
-        timeouts = {"SessionTimeoutMs": SESSION_MS, "RebalanceTimeoutMs": self.rebalance_ms * self._group.episode.cluster.patience}
+        timeouts = {"SessionTimeoutMs": SESSION_MS, "RebalanceTimeoutMs": self.rebalance_ms * self._group.episode.cluster.time_scale}
         protocols = [{"Name": "range", "Metadata": subscription}]
         self.owned, had_id = frozenset(), bool(self.id)
         reply = self._call("JoinGroup", "joins", **timeouts, GroupInstanceId=self.instance, ProtocolType="consumer", Protocols=protocols)

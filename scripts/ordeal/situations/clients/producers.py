@@ -51,7 +51,7 @@ class Producer:
 class Transactional(Producer):
     def __init__(self, episode: Episode, name: str = "a", timeout_ms: int = 0):
         self.coordinator = Coordinator(f"{episode.name}.{name}", 1)
-        super().__init__(episode, self.coordinator, timeout_ms or 120_000 * episode.cluster.patience)
+        super().__init__(episode, self.coordinator, timeout_ms or 120_000 * episode.cluster.time_scale)
         self._versions = VERSION_2 if episode.transaction_version == 2 else {}
         self._added: frozenset[Partition] = frozenset()
         self._attempts = 0

@@ -40,12 +40,12 @@ class ShareGroup:
         A failover would make a forgotten record available again, so this does not wait for a calm cluster: when all locks are long
         over, the leader must not keep delivering and settling newer records.
         """
-        consumer, patience = ShareConsumer(self, "last"), self.episode.cluster.patience
+        consumer, time_scale = ShareConsumer(self, "last"), self.episode.cluster.time_scale
         owed, passed_over, since, lost_fetches = set(self.unsettled), 0, time.monotonic(), self.lost_fetches
 
         def is_drained() -> bool:
             nonlocal passed_over, since, lost_fetches
-            if locks_are_over := time.monotonic() - since > LOCK_S + patience:
+            if locks_are_over := time.monotonic() - since > LOCK_S + time_scale:
                 self.write()
             acquired = consumer.fetch(100)
             passed_over += bool(acquired and consumer.acknowledge(acquired, ACCEPT) and locks_are_over)

@@ -114,7 +114,8 @@ def retry_after_compaction(episode: Episode) -> None:
     """A batch is retried at a leader that has copied the log after compaction removed its records."""
     (log,), producer, other = logs(episode, settings=COMPACTED), Producer(episode), Producer(episode)
     ((batch, offset),) = _written(log, producer, 1)
-    other.write(log, other.batch(log, dict.fromkeys(keys_of(batch), "newer")))
+    same_segment = {"BaseTimestamp": batch["BaseTimestamp"]}  # the last batch of a segment is never removed entirely
+    other.write(log, other.batch(log, dict.fromkeys(keys_of(batch), "newer")) | same_segment)
     log.compact(offset)
     episode.replace_leader(log.at)
     _retry(log, batch, offset)

@@ -25,7 +25,10 @@ def fetch_in_old_epoch(episode: Episode) -> None:
     session_id = fetch_at(log.start, SessionEpoch=0)["SessionId"]
     episode.failover(log.at, at_once=True)
     episode.make_leader(log.at, [old.leader])
-    offset = log.fill()
+    # The metadata can be ahead of the replicas, so only a record shows that the epoch has begun.
+    epoch = episode.cluster.roles(log.at, refresh=False).epoch
+    episode.until(lambda: log.epoch_of(log.fill()) >= epoch, NotReached("no record was written in the new epoch"))
+    offset = log.end - 1
     sessions = [{"SessionId": session_id, "SessionEpoch": epoch} for epoch in (1, -1) if session_id]  # -1 closes it
     for session in ({}, *sessions):
         served = [one for topic in fetch_at(offset, **session)["Responses"] for row in topic["Partitions"] for one in complete_batches(row)]

@@ -88,7 +88,7 @@ def fenced_producer(episode: Episode) -> None:
 
 def timed_out_transaction(episode: Episode) -> None:
     """A producer carries on after its transaction has timed out."""
-    (first, second), producer = logs(episode, 2), Transactional(episode, timeout_ms=1000 * episode.cluster.patience)
+    (first, second), producer = logs(episode, 2), Transactional(episode, timeout_ms=1000 * episode.cluster.time_scale)
     producer.write(first)
     episode.vary(producer.coordinator, first.at)
     _expect({first: []})

@@ -122,7 +122,7 @@ class Walk:
             self._cluster.elect(leaders)
             self.episode.sleep(TICK_S / 3)
             self._refresh()
-        return TICK_S / 2 * self._cluster.patience
+        return TICK_S / 2 * self._cluster.time_scale
 
     def write(self, node: int, acks: int) -> float:
         """An absent broker gets writes for every partition, because it may not know that it was deposed."""
@@ -139,7 +139,7 @@ class Walk:
             if sent:
                 self._produce(node, acks, sent)
         return (
-            TICK_S * self._cluster.patience * (1.5 if acks == 1 else 1.5 * WRITERS) * (4 if self.steady else 1) * random.uniform(0.5, 1.5)
+            TICK_S * self._cluster.time_scale * (1.5 if acks == 1 else 1.5 * WRITERS) * (4 if self.steady else 1) * random.uniform(0.5, 1.5)
         )
 
     def _produce(self, node: int, acks: int, sent: Mapping[Subject, Batch]) -> set[Subject]:
@@ -148,7 +148,7 @@ class Walk:
         partitions = [{"Index": subject.model.at.number, "Records": batch} for subject, batch in sent.items()]
         request = {
             "Acks": acks,
-            "TimeoutMs": 500 * self._cluster.patience,
+            "TimeoutMs": 500 * self._cluster.time_scale,
             "TopicData": [{"Name": self._topic, "PartitionData": partitions}],
         }
         acknowledged = set()
@@ -181,7 +181,7 @@ class Walk:
         self._fetch(node, [one for one in self._subjects if one in led or (any_replica and random.random() < 0.3)])
         if led and self._cluster.version("ListOffsets") >= 4:  # the request then carries the leader epoch
             self._list_end_offsets(node, {one.model.at.number: one.model.roles.epoch for one in led})
-        return 1.5 * TICK_S * self._cluster.patience
+        return 1.5 * TICK_S * self._cluster.time_scale
 
     def _fetch(self, node: int, subjects: list[Subject], replica_id: int = -1) -> None:
         partitions = [
