@@ -63,6 +63,7 @@ void Nemesis::spawn(const json& command, const json& re) {
   managed.launcher = command.value("launcher", false);
   managed.ready_timeout = std::chrono::milliseconds(command.value("ready_timeout_ms", 30'000));
   managed.clean_codes = command.value("clean_codes", managed.clean_codes);
+  managed.startup_failure = command.value("startup_failure", "");
   managed.spec = spec_of(command);
   managed.other_argv = command.value("other_argv", managed.other_argv);
   // Clients are Ordeal's own programs, and a launcher lives as long as its container.

@@ -8,6 +8,7 @@
 #include "broker/base/random.h"
 #include "faults/real/clock.h"
 #include "faults/real/kinds/kinds.h"
+#include "faults/real/startup.h"
 
 namespace ordeal::nemesis {
 
@@ -15,6 +16,7 @@ using nlohmann::json;
 
 Injector::Injector(Loop& loop, Journal& journal, World& world)
     : client_states(world.view), loop_(loop), journal_(journal), world_(world) {
+  world_.has_fault_hit_startup = [this](const Managed& broker) { return has_fault_hit_startup(*this, broker); };
   world_.on_message = [this](const json& fields) {
     const auto found = faults_.find(fields.at("id").get<std::string>());
     if (found != faults_.end()) found->second->on_message(fields);

@@ -5,6 +5,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 
@@ -212,13 +213,16 @@ Status World::start(Managed& managed) {
   const Host* host = network_.find(managed.host);
   if (managed.launcher) managed.spec.starts = host->residents;
   ORDEAL_TRY(equipment.set_disk_state(managed.id, DiskState::on));
+  struct stat log {};
+  managed.log_start = ::stat(managed.spec.stdout_path.c_str(), &log) == 0 ? log.st_size : 0;
+  managed.started = now();
   auto process = Process::spawn(managed.spec, managed.launcher ? outside_.get() : host->netns.get());
   if (!process) return fail(process.error());
   managed.process.emplace(std::move(*process));
   ++managed.incarnation;
   managed.expecting_exit = false;
   managed.killed_late = false;
-  managed.harmed = false;
+  managed.harmed = managed.startup_was_hit = false;
   managed.paused = false;
   managed.serving = managed.port == 0;
   update_view(managed);
@@ -256,6 +260,8 @@ void World::ended(Managed& managed) {
     journal_.event("supervisor.gone", {{"id", managed.id}});
     loop_.stop();
   }
+  managed.startup_was_hit = managed.node && !managed.expecting_exit && status.signal == 0 && has_fault_hit_startup(managed);
+  managed.harmed |= managed.startup_was_hit;
   // A client that finished its work has every right to leave; a broker has not.
   // No fault excuses a segmentation fault, though.
   const bool harmed = (managed.harmed || managed.harmful_faults > 0) && !managed.expecting_exit && status.signal != SIGSEGV;

@@ -39,8 +39,12 @@ struct Managed {
   std::uint16_t port = 0;  // accepts connections when it serves; 0: serves as soon as it runs
   Duration ready_timeout = 30s;
   std::set<int> clean_codes{0};    // exit codes of an orderly stop (a JVM that got SIGTERM leaves with 143)
+  std::string startup_failure;     // what it logs if it fails to start although its port is open
   std::optional<Process> process;  // the last incarnation, running or not
   int incarnation = 0;
+  Instant started;
+  std::int64_t log_start = 0;   // the size of its log at that time
+  bool startup_was_hit = false;  // this incarnation has exited for that reason (startup.h)
   bool expecting_exit = false;
   bool killed_late = false;  // this incarnation ignored a request to exit
   int harmful_faults = 0;    // active faults of its disk or memory; while there are any, it may exit and stays down
@@ -98,6 +102,7 @@ class World {
   const Firewall& firewall() const { return *firewall_; }
   MessageFaults* messages() { return messages_.get(); }  // nullptr unless carry_messages() was called
   std::function<void(const nlohmann::json&)> on_message;  // what that tells
+  std::function<bool(const Managed&)> has_fault_hit_startup = [](const Managed&) { return false; };
   // Probes every link against the cuts that are in force.
   ProbeReport probe(Duration patience = 500ms);
 

@@ -12,7 +12,8 @@
 namespace ordeal::nemesis {
 namespace {
 
-constexpr Duration kLauncherTimeout = 20s;  // a container's exit is reported through two daemons
+constexpr Duration kLauncherTimeout = 20s;    // a container's exit is reported through two daemons
+constexpr Duration kStartAgainAfter = 500ms;  // sooner than the world would
 
 }  // namespace
 
@@ -146,6 +147,8 @@ void Outage::restart(Managed& managed) {
                                      how, ms(*served)));
     }
     Fault* const holder = holder_of(managed.id);
+    if (holder == nullptr && managed.startup_was_hit)
+      return after(kStartAgainAfter, [this, &managed] { restart(managed); });
     if (holder == nullptr) return victim_done(fail(served.error()));
     waits_for_other = true;
     const std::string hit = fmt::format("{}: fault {} hit it again before it was serving", managed.id, holder->step.id);

@@ -155,6 +155,32 @@ def test_an_exit_that_nobody_asked_for_is_told(binary):
     n.close()
 
 
+def test_only_a_broker_whose_startup_meets_a_fault_is_started_again(binary):
+    n = Nemesis(binary)
+    fails, log = Path(n.folder) / "fails", Path(n.folder) / "n1.log"
+    argv = ["sh", "-c", f'if [ -e {fails} ]; then rm {fails}; exit 7; fi; exec "$@"', "sh", PYTHON, "-c", ECHO]
+    n.call("spawn", id="n1", argv=argv, stdout=str(log), startup_failure="cannot register", wait=True)
+    n.node(2)
+
+    def returns_after_failed_start():
+        fails.touch()
+        return n.call("fault.heal", id=n.inject("proc.kill", "n1"))["verified"]
+
+    partition = n.inject("net.partition", {"from": "n1", "to": "n2"}, shape="link")
+    assert returns_after_failed_start() and n.event("node.exit", id="n1", incarnation=2)["after_fault"]
+    n.heal(partition)
+    pause = n.inject("proc.pause", "n2")
+    log.write_text(log.read_text() + "cannot register\n")
+    for incarnation, expected in ((3, True), (4, False)):  # that line is from the third, and its port was open
+        os.kill(n.event("node.serving", pid=n.event("node.start", id="n1", incarnation=incarnation)["pid"])["pid"], signal.SIGTERM)
+        assert n.event("node.exit", id="n1", incarnation=incarnation)["expected"] is expected
+    n.heal(pause)
+    n.call("spawn", id="n1", argv=argv, wait=True)
+    n.inject("net.partition", {"from": "n2", "to": "n3"}, shape="link")
+    assert not returns_after_failed_start()
+    n.close()
+
+
 LAUNCH = ["sh", "-c", 'nsenter --net="$0" "$@"; exit $?']  # stands in for `docker start --attach`: what acts is elsewhere
 
 
