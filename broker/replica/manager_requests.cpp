@@ -126,6 +126,15 @@ struct Lookup {
 
 ListOffsetsResult list_one(Replica& replica, const ListOffsetsQuery& query, std::optional<Lookup>& lookup) {
   ListOffsetsResult result;
+  // As in Kafka, any replica reports the end of its own log to a debugging client.
+  constexpr NodeId kDebuggingReplica = -2;
+  if (query.replica_id == kDebuggingReplica && query.timestamp == wire::kLatestTimestamp) {
+    result.error = replica.partition().check_epoch(query.current_leader_epoch);
+    if (result.error != ErrorCode::none) return result;
+    result.offset = replica.ends().end;
+    result.leader_epoch = replica.log().epochs().latest();
+    return result;
+  }
   result.error = replica.partition().check_leader(query.current_leader_epoch);
   if (result.error != ErrorCode::none) return result;
   const LogEnds& ends = replica.ends();
