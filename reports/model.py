@@ -105,7 +105,8 @@ def load(folder: Path) -> Run:
         trial["command"] = f"{COMMAND} replay {shlex.quote(_shown(folder))}"  # the program that wrote it does not know where it will be read
     verdict, aggregates = _worst_first(_object(folder / "verdict.json")), _object(folder / "aggregates.json", {})
     if lanes := aggregates.get("lanes"):  # what the clients wrote to stands above the brokers' own topics
-        shown = [lane for lane in lanes.get("partitions", []) if not str(lane.get("topic", "")).startswith("situation.")]  # there are hundreds
+        hidden = ("situation.", "probe-", "probe.") if "situations" in verdict else ()  # there are hundreds
+        shown = [lane for lane in lanes.get("partitions", []) if not str(lane.get("topic", "")).startswith(hidden)]
         lanes["partitions"] = sorted(shown, key=lambda lane: str(lane.get("topic", "")).startswith("__"))
     run = Run(folder=folder, verdict=verdict, aggregates=aggregates, trial=trial, events=json_lines(folder / "faults.jsonl"))
     if trial.get("world") == "sim":

@@ -33,7 +33,7 @@ ALLOWED = {
     "faults/real": {"broker/base", "faults/plan", "faults/scenario", "broker/wire"},
     "simulator": {"broker/balance", "broker/base", "broker/env", "broker/wire", "broker/channel", "broker/log", "broker/kv", "broker/meta", "broker/replica",
                    "broker/coord", "broker/security", "broker/server", "broker/mutation", "workloads/client", "workloads/history",
-                   *COMMON, "workloads/log", "workloads/program", "workloads/script", "faults/plan", "faults/scenario", "broker/simulated", "checker"},
+                   *COMMON, "workloads/log", "workloads/probes", "workloads/program", "workloads/script", "faults/plan", "faults/scenario", "broker/simulated", "checker"},
     "workloads/history": {"broker/base"},
     "workloads/client": {"broker/base", "broker/env", "broker/wire", "broker/channel", "broker/mutation", "workloads/history"},  # known bugs of clients are switches too
     "workloads/adapter": {"broker/base", "workloads/client"},
@@ -46,8 +46,9 @@ ALLOWED = {
     "workloads/app": MOVER_BASE | {"workloads/adapter", "workloads/client", *COMMON},
     "workloads/script": {"broker/balance", "broker/base", "broker/env", "broker/wire", "workloads/client", *COMMON, "workloads/history"},
     "workloads/program": {"broker/balance", "broker/base", "broker/env", "broker/mutation", "broker/real", "broker/security", "workloads/adapter", "workloads/client", *COMMON, "workloads/history",
-                          "workloads/app", "workloads/log", "workloads/real", "workloads/script", "workloads/watch"},  # which client a workload gets is decided here, and nowhere below
+                          "workloads/app", "workloads/log", "workloads/probes", "workloads/real", "workloads/script", "workloads/watch"},  # which client a workload gets is decided here, and nowhere below
     "workloads/watch": {"broker/base", "broker/env", "broker/wire", "broker/channel"},
+    "workloads/probes": {"broker/base", "broker/env", "broker/wire", "broker/channel"},
     "workloads/real": {"broker/base", "broker/real", "broker/security", "workloads/client"},
     "workloads/load": {"broker/base", "broker/env", "broker/security", "broker/wire", "workloads/client", "workloads/history", "workloads/real"},
     "checker": {"broker/base", "workloads/history"},

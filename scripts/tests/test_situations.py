@@ -6,7 +6,7 @@ import pytest
 
 from ordeal.commands import run
 from ordeal.errors import HARNESS, USAGE, OrdealError
-from ordeal.situations import catalog, rounds
+from ordeal.situations import catalog, rounds, settings
 from ordeal.situations.cluster import Partition, Roles
 from ordeal.situations.outcomes import FILE, Journal, Violation
 from ordeal.situations.replication.model import PartitionModel
@@ -17,16 +17,18 @@ def resolve(*words):
     return options.resolve(run.parser().parse_args(words))
 
 
-@pytest.mark.parametrize("words", ["", "--time 30s", "--nodes 5", "--set num.io.threads=2", "--plan situations --nodes 1 --target kafka"])
+@pytest.mark.parametrize(
+    "words", ["", "--time 30s", "--nodes 5", "--set num.io.threads=2", "--plan situations --nodes 1", "--target kafka"]
+)
 def test_these_trials_have_situations(words):
     spec = resolve(*words.split())
     assert (spec.plan_name, spec.situations, spec.min_faults) == ("situations", ["all"], 2)
-    assert spec.settings.items() >= catalog.BROKER_SETTINGS.items()
+    assert spec.settings.items() >= settings.REQUIRED.items()
 
 
 @pytest.mark.parametrize(
     "words",
-    ["--plan mixed", "--time 29s", "--nodes 2", "--workload txn", "--acks 1", "--until-checked", "--max-unavailable 9s", "--target kafka",
+    ["--plan mixed", "--time 29s", "--nodes 2", "--workload txn", "--acks 1", "--until-checked", "--max-unavailable 9s", "--target compose",
      "--set unclean.leader.election.enable=true", "--set producer.id.expiration.ms=10", "--promise client", "--client java"],
 )  # fmt: skip
 def test_these_trials_keep_the_plan_mixed(words):
@@ -44,7 +46,7 @@ def test_these_trials_keep_the_plan_mixed(words):
         ("situations: [all]\ncluster: {config: {offsets.retention.minutes: 1}}", "", "the setting offsets.retention.minutes"),
         ("situations: [all]", "--target external --bootstrap localhost:1", "they need brokers that the trial starts"),
         ("situations: [all]", "--until-checked", "not supported with --until-checked"),
-        ("situations: [all]", "--accept KAFKA-1435", "did you mean KAFKA-14359"),
+        ("situations: [all]", "--accept KAFKA-14402,KAFKA-1435", "did you mean KAFKA-14359"),
         ("steps: []", "--accept KAFKA-14359", "--accept applies to situations"),
     ],
 )
@@ -61,11 +63,17 @@ def test_a_plan_selects_situations_by_name_or_area():
     assert {name for names in (rounds.OF_LINKS | rounds.OF_PROCESSES).values() for name in names} <= set(catalog.DESCRIPTIONS)
 
 
+def test_kafka_gets_shorter_timers_unless_one_is_given():
+    known = {"broker.session.timeout.ms", "broker.heartbeat.interval.ms", "log.cleaner.backoff.ms"}
+    assert settings.for_kafka(settings.REQUIRED | {"misspelled": "1"}, known).keys() == known | {"misspelled"}
+    assert settings.for_kafka({"broker.heartbeat.interval.ms": "5000"}, known) == {"broker.heartbeat.interval.ms": "5000"}
+
+
 def record(directory, *violations, accepted=(), compared=True):
     journal = Journal(directory, catalog.select(["late-write", "retried-commit"]), accepted)
     journal.record_missed("retried-commit", "the trial ended")
     for violation in violations:
-        journal.record_violation("late-write", "situation.late-write.1", violation, 1, ["a step"])
+        journal.record_violation("late-write", "situation.late-write.1.", violation, 1, ["a step"])
     if compared:
         journal.record_reached("replicas-compared")
     journal.record_end()
@@ -81,7 +89,7 @@ def checked(directory, accepted=()):
 def test_a_situation_that_was_not_reached_is_listed_with_its_reason(tmp_path):
     record(tmp_path)
     verdict = checked(tmp_path)
-    assert verdict["verdict"] == "pass" and situation_verdict.reached_line(verdict) == "reached 1 of 15 situations"
+    assert verdict["verdict"] == "pass" and situation_verdict.reached_line(verdict) == "reached 1 of 16 situations"
     assert [row["why"] for row in verdict["situations"] if row["name"] == "retried-commit"] == ["the trial ended"]
 
 
@@ -113,6 +121,16 @@ def test_a_skipped_marker_is_named_only_if_a_broker_has_logged_it_for_that_episo
     (tmp_path / "nodes" / "1" / "broker.log").write_text(f"while trying to send transaction markers for situation.late-write.{logged_id},")
     record(tmp_path, Violation(violated, "a reader is stuck"))
     assert checked(tmp_path)["violations"][0]["defect"] == defect
+
+
+@pytest.mark.parametrize(("logged_id", "is_named"), [("pipeline-c1-0", True), ("situation.late-write.1.a", False)])
+def test_a_skipped_marker_of_the_workload_is_named_but_not_accepted(tmp_path, logged_id, is_named):
+    (tmp_path / "nodes" / "1").mkdir(parents=True)
+    (tmp_path / "nodes" / "1" / "broker.log").write_text(f"while trying to send transaction markers for {logged_id},")
+    record(tmp_path)
+    verdict = {"verdict": "fail", "reasons": [], "properties": [{"name": "torn-transaction", "status": "violated"}], "violations": []}
+    situation_verdict.apply(verdict, tmp_path, ["KAFKA-20734"], [])
+    assert verdict["verdict"] == "fail" and any("KAFKA-20734" in reason for reason in verdict["reasons"]) == is_named
 
 
 def test_incomplete_evidence_never_passes(tmp_path):
@@ -166,6 +184,12 @@ LATER = time.monotonic_ns() + 10**15
         ([("end_offset", 1, 0, 5, 0), ("end_offset", 2, 1, 4, LATER)], "end-offset-regression"),
         ([("end_offset", 1, 0, 5, 0), ("end_offset", 2, 1, 4, 0)], set()),  # the requests were concurrent
         ([("end_offset", 2, 1, 5, 0), ("end_offset", 1, 0, 4, LATER)], set()),  # from a deposed leader
+        ([("end_offset", 1, 0, 5, 0), ("log_end", 3, 1, 4, 0, LATER)], "incomplete-isr"),
+        ([("end_offset", 1, 0, 5, 0), ("log_end", 3, 1, 5, 0, LATER)], {"isr-inspected"}),
+        ([("end_offset", 1, 0, 5, 0), ("log_end", 3, 1, 4, 0, 0)], set()),  # it may have fetched the record since
+        ([("end_offset", 1, 1, 5, 0), ("log_end", 3, 1, 4, 0, LATER)], set()),  # it may have left the ISR
+        ([("read", 1, 4, "a", 1), ("end_offset", 1, 1, 5, 0), ("log_end", 3, 2, 9, 0, LATER)], "incomplete-isr"),
+        ([("read", 1, 4, "a", 1), ("end_offset", 1, 1, 5, 0), ("log_end", 3, 2, 9, 1, LATER)], {"isr-inspected"}),
         ([("roles", Roles(1, 0, [1, 2], [1])), ("roles", Roles(2, 1, [1, 2], [2]))], {"elected-outside-isr"}),
     ],
 )

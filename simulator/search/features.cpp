@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include "broker/base/check.h"
-#include "simulator/trial/probes/kinds.h"
 #include "simulator/trial/sim_cluster.h"
+#include "workloads/probes/kinds.h"
 
 namespace ordeal::sim {
 namespace {
@@ -201,8 +201,8 @@ nlohmann::json generate_protocol(Random random, const workload::LogConfig& workl
 
 nlohmann::json generate_probes(Random random, const workload::LogConfig& workload, ConfigMap& set) {
   nlohmann::json probes = nlohmann::json::array();
-  if (may_lose_records(set) || random.chance(2, 5)) return probes;
-  for (const std::string_view kind : kProbeKinds)
+  if (probes::may_lose_records(set) || random.chance(2, 5)) return probes;
+  for (const std::string_view kind : probes::kProbeKinds)
     if (random.chance(1, 3)) probes.push_back(kind);
   // On a slow network, the probe needs several seconds for a burst.
   if (set.contains("transactional.id.expiration.ms") && std::ranges::count(probes, "transactions") > 0)

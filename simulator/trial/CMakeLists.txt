@@ -1,2 +1,2 @@
-ordeal_library(ordeal_sim_cluster ordeal_sim_invariants ordeal_sim_faults ordeal_checker ordeal_workload_kinds ordeal_workload_script ordeal_server ROOMS probes)
+ordeal_library(ordeal_sim_cluster ordeal_sim_invariants ordeal_sim_faults ordeal_checker ordeal_workload_kinds ordeal_workload_script ordeal_server ordeal_probes)
 ordeal_link_simulated(ordeal_sim_cluster)

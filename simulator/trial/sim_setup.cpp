@@ -1,5 +1,5 @@
 #include "simulator/trial/sim_setup.h"
-#include "simulator/trial/probes/kinds.h"
+#include "workloads/probes/kinds.h"
 
 #include <fmt/format.h>
 
@@ -52,8 +52,8 @@ void read_probes(TrialOptions& into, const nlohmann::json& given) {
   using workload::fields::FieldError;
   if (!given.is_array()) throw FieldError{"must be a list"};
   for (const nlohmann::json& kind : given) {
-    if (!kind.is_string() || std::ranges::count(kProbeKinds, kind.get<std::string>()) == 0)
-      throw FieldError{fmt::format("has the unknown probe {}; choose from: {}", kind.dump(), fmt::join(kProbeKinds, ", "))};
+    if (!kind.is_string() || std::ranges::count(probes::kProbeKinds, kind.get<std::string>()) == 0)
+      throw FieldError{fmt::format("has the unknown probe {}; choose from: {}", kind.dump(), fmt::join(probes::kProbeKinds, ", "))};
     if (std::ranges::count(given, kind) > 1) throw FieldError{fmt::format("has {} twice", kind.dump())};
     into.probes.push_back(kind);
   }
@@ -115,7 +115,7 @@ Result<TrialOptions> trial_options(const scenario::Scenario& scenario, bool with
   workload->grow_topics |= std::ranges::count(plan::verbs_of(faults), plan::Verb::partition_add) > 0;
   if (!workload->sections.empty() || options.recreate_topic || !options.probes.empty())
     cluster.config.merge(workload::quick_coordinators(*workload));
-  if (!options.probes.empty()) cluster.config.merge(probe_settings());
+  if (!options.probes.empty()) cluster.config.merge(probes::probe_settings());
   const auto broker = cluster_config(1, cluster.nodes, cluster.config);
   if (!broker) return fail(broker.error());
   ORDEAL_TRY(check_topics(*broker, *workload, cluster.nodes));

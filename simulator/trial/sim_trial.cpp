@@ -8,7 +8,7 @@
 #include "broker/meta/control.pb.h"
 #include "simulator/trial/acl_probe.h"
 #include "simulator/trial/asserted.h"
-#include "simulator/trial/probes/probe.h"
+#include "simulator/trial/sim_view.h"
 #include "simulator/trial/sim_setup.h"
 #include "simulator/trial/sim_stage.h"
 #include "simulator/trial/sim_workers.h"
@@ -180,7 +180,7 @@ Status Trial::prepare() {
 Status Trial::start_probes() {
   for (const std::string& kind : options_.probes) {
     const int version = workload_.sections.empty() ? 1 + static_cast<int>(workload_.seed % 2) : workload_.transaction_version;
-    Probe& probe = *probes_.emplace_back(std::make_unique<Probe>(*cluster_, kind, version));
+    probes::Probe& probe = *probes_.emplace_back(make_probe(*cluster_, kind, version));
     probe.start();
     if (!cluster_->wait_until([&] { return probe.bursts() > 0 || probe.violation(); }, kReadyBound))
       return fail(Errc::timed_out, fmt::format("the {} probe completed nothing on a healthy cluster", kind));

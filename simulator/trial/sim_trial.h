@@ -27,10 +27,13 @@ class ScriptedClient;
 struct Chosen;
 }  // namespace ordeal::workload
 
+namespace ordeal::probes {
+class Probe;
+}
+
 namespace ordeal::sim {
 
 class AclProbe;
-class Probe;
 class SimWorkers;
 class TopicProbe;
 
@@ -43,7 +46,7 @@ struct TrialOptions {
   bool keep_evidence = false;                          // also of a world that passed
   bool keep_messages = false;
   bool recreate_topic = false;                        // topic_probe.h
-  std::vector<std::string> probes;                    // probes/kinds.h
+  std::vector<std::string> probes;                    // workloads/probes/kinds.h
   std::function<void(std::string_view)> on_phase;  // before each phase begins
 };
 
@@ -168,7 +171,7 @@ class Trial {
   std::unique_ptr<workload::EnvDriver> driver_;
   std::vector<std::shared_ptr<workload::ScriptedClient>> guests_;
   std::vector<std::unique_ptr<SimWorkers>> workers_;  // one per chosen workload
-  std::vector<std::unique_ptr<Probe>> probes_;
+  std::vector<std::unique_ptr<probes::Probe>> probes_;
   struct Stall {
     std::int64_t count = -1;
     Duration length{};

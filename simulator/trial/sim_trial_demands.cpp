@@ -5,8 +5,8 @@
 
 #include "broker/coord/placement.h"
 #include "broker/server/coordinators.h"
-#include "simulator/trial/probes/kinds.h"
-#include "simulator/trial/probes/probe.h"
+#include "workloads/probes/kinds.h"
+#include "workloads/probes/probe.h"
 #include "simulator/trial/sim_setup.h"
 #include "simulator/trial/sim_trial.h"
 #include "workloads/program/kinds.h"
@@ -50,7 +50,7 @@ void Trial::end_probes() {
     const auto is_done = [&] { return probe->bursts() > before || probe->violation(); };
     if (is_due() && !cluster_->wait_until(is_done, kBounds.progress))
       result_.violations.push_back({"NoProgress", fmt::format("the {} probe completed nothing on a healthy cluster", probe->kind()), world().now()});
-    RetriableFailures& failures = probe->failures();
+    probes::RetriableFailures& failures = probe->failures();
     failures.begin_healthy();
     const auto is_decided = [&] { return !failures.has_suspect() || failures.lasting() || probe->violation(); };
     if (is_due() && cluster_->wait_until(is_decided, kBounds.failing_request) && failures.lasting())
@@ -75,7 +75,7 @@ void Trial::compare_coordinators() {
 }
 
 bool Trial::coordinators_kept() const {
-  return !may_lose_records(options_.cluster.config) && !any_disk_damaged();
+  return !probes::may_lose_records(options_.cluster.config) && !any_disk_damaged();
 }
 
 void Trial::demand_served_workers() {

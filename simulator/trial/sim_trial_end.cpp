@@ -9,7 +9,7 @@
 #include "checker/evidence/settings.h"
 #include "checker/evidence/sort.h"
 #include "simulator/trial/acl_probe.h"
-#include "simulator/trial/probes/probe.h"
+#include "workloads/probes/probe.h"
 #include "simulator/trial/sim_setup.h"
 #include "simulator/trial/sim_trial.h"
 #include "simulator/trial/sim_workers.h"
@@ -206,7 +206,7 @@ void Trial::close_books() {
   for (const auto& probe : probes_) {
     if (!probes_apply()) break;
     result_.probe_bursts[probe->kind()] = probe->bursts();
-    if (const auto& violation = probe->violation()) result_.violations.push_back(*violation);
+    if (const auto& violation = probe->violation()) result_.violations.push_back({violation->invariant, violation->text, violation->at});
   }
   if (topic_probe_ && topic_probe_->has_recreated()) result_.event_kinds.emplace("topic.recreated");
   checker::sort_stably(result_.violations, &Violation::at);  // the first one is the closest to the cause

@@ -1,7 +1,7 @@
 // Replicas compact independently, so their batches differ. The table that a consumer builds from them must not.
 #include <algorithm>
 
-#include "simulator/trial/probes/kinds.h"
+#include "workloads/probes/kinds.h"
 #include "simulator/trial/sim_trial.h"
 
 namespace ordeal::sim {
@@ -68,7 +68,7 @@ Result<std::set<std::string>> table_of(const log::PartitionLog& log) {
 
 // If committed records may be lost, a replica may have compacted older ones in their favor.
 void Trial::compare_tables() {
-  if (may_lose_records(options_.cluster.config) || any_disk_corrupted() || any_wiped()) return;
+  if (probes::may_lose_records(options_.cluster.config) || any_disk_corrupted() || any_wiped()) return;
   std::map<std::pair<TopicPartition, Offset>, std::pair<NodeId, std::set<std::string>>> first;
   auto& breaches = cluster_->invariants().breaches();
   for (const NodeId id : world().nodes()) {

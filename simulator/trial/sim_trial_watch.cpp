@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "simulator/trial/derived_state.h"
-#include "simulator/trial/probes/probe.h"
+#include "workloads/probes/probe.h"
 #include "simulator/trial/sim_trial.h"
 
 namespace ordeal::sim {

@@ -26,7 +26,7 @@ void print_usage() {
              "       ordeal-workload feed|follow|transcript --config FILE --out FILE\n"
              "       ordeal-workload probe HOST:PORT,...\n"
              "       ordeal-workload script --config FILE --out DIR --host NAME --orders FILE --state FILE\n"
-             "       ordeal-workload scenario JSON\n"
+             "       ordeal-workload scenario|models JSON\n"
              "       ordeal-workload check WORKLOAD FILE\n"
              "       ordeal-workload move HOST:PORT,... JSON\n"
              "       ordeal-workload balance < JSON\n"
@@ -37,6 +37,7 @@ void print_usage() {
              "  move, balance  reassign one replica for a fault; plan the reassignments of `ordeal balance`\n"
              "  check  validate a configuration; print the error and the fields common to all workloads as JSON\n"
              "  script  run one client that executes a script; workloads also accept --orders and --state\n"
+             "  models  compare the responses to random requests with models of the protocol, until SIGTERM\n"
              "  scenario  print the workload and broker settings of a scenario, with their defaults\n"
              "{}"
              "  full   run several workloads concurrently, each on its own topics\n"
@@ -88,6 +89,7 @@ int main(int argc, char** argv) {
   if (argc == 3 && std::string(argv[1]) == "probe") return run_probe(argv[2]);
   if (argc == 3 && std::string(argv[1]) == "credentials") return run_credentials(argv[2]);
   if (argc == 3 && std::string(argv[1]) == "scenario") return run_scenario(argv[2]);
+  if (argc == 3 && std::string(argv[1]) == "models") return run_models(argv[2], block_signals());
   if (argc == 4 && std::string(argv[1]) == "token") return run_token(argv[2], argv[3]);
   if (argc == 4 && std::string(argv[1]) == "check") return run_check(argv[2], argv[3]);
   if (argc == 4 && std::string(argv[1]) == "move") return run_move(argv[2], argv[3]);

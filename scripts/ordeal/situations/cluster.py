@@ -41,19 +41,20 @@ class Roles(NamedTuple):
 class Cluster:
     """It is thread-safe. The director and its rounds record here what they do to the brokers."""
 
-    def __init__(self, brokers: Mapping[int, Endpoint], dial: Dial, time_scale: int):
+    def __init__(self, brokers: Mapping[int, Endpoint], dial: Dial, time_scale: int, replication_port: int = 0):
         self.nodes = sorted(brokers)
         self.time_scale = time_scale  # the factor by which this broker's timeouts are longer than those of Ordeal's
         self.absent: frozenset[int] = frozenset()  # down, paused or isolated, so their metadata may be stale
         self.failures_begun = self.failures_ended = 0
         self.restarts: Counter[int] = Counter()
+        self.transactions = 0  # that the episodes have ended
         self.calm_since: float | None = None  # when the cluster had recovered from the last fault of the trial
         self.faults_over = threading.Event()
         self.closed = threading.Event()
         self.topic_ids: dict[str, str] = {}
         self.in_use: dict[str, set[Partition]] = {}  # by episode: the partitions whose leaders may be moved at any time
-        self._brokers, self._dial = brokers, dial
-        self._idle: dict[int, list[Connection]] = defaultdict(list)
+        self.brokers, self._dial, self._replication_port = brokers, dial, replication_port
+        self._idle: dict[Endpoint, list[Connection]] = defaultdict(list)
         self._topics: dict[str, dict[int, Roles]] = defaultdict(dict)
         self._refreshed: dict[str, float] = defaultdict(float)
         self._controller = self.nodes[0]
@@ -64,8 +65,8 @@ class Cluster:
 
     def close(self) -> None:
         self.closed.set()
-        for node in self.nodes:
-            self._disconnect(node)
+        for endpoint in list(self._idle):
+            self._disconnect(endpoint)
 
     def watch_failures(self) -> Callable[[], bool]:
         """Returns a function that reports whether any broker has been down, paused or isolated at some time since now."""
@@ -88,40 +89,44 @@ class Cluster:
         offered = self._apis.get(api.key, schema.NONE)
         return max((one for one in api.versions if one in offered and one <= NEWEST.get(name, one)), default=-1)
 
+    def offers(self, name: str, version: int) -> bool:
+        return version in self._apis.get(schema.find(name).key, schema.NONE)
+
     def need(self, name: str, version: int = 0) -> None:
         if self.version(name) < version:
             raise Unsupported(f"the brokers do not support {name}{f' version {version}' if version else ''}")
 
-    def call(self, node: int, name: str, request: codec.Values, version: int | None = None) -> codec.Values:
+    def call(self, node: int, name: str, request: codec.Values, version: int | None = None, as_broker: bool = False) -> codec.Values:
         """Sends one request. A failed connection gives a response that has only the error NETWORK_EXCEPTION."""
         self.need(name)
         if self.closed.is_set():
             raise NotReached("the trial ended")
-        if node not in self._brokers:
+        if node not in self.brokers:
             return {"ErrorCode": Error.LEADER_NOT_AVAILABLE}
         api, version = schema.find(name), self.version(name) if version is None else version
         body = codec.encode(api.request, version, request)
+        endpoint = (self.brokers[node][0], self._replication_port) if as_broker and self._replication_port else self.brokers[node]
         with self._lock:
-            connection = self._idle[node].pop() if self._idle[node] else None
+            connection = self._idle[endpoint].pop() if self._idle[endpoint] else None
         try:
             with contextlib.ExitStack() as on_error:
-                connection = connection or Connection(self._dial(self._brokers[node], TIMEOUT_S))
+                connection = connection or Connection(self._dial(endpoint, TIMEOUT_S))
                 on_error.callback(connection.close)
                 connection.send(api, version, body)
                 response = connection.receive(TIMEOUT_S * self.time_scale)
                 on_error.pop_all()
         except (OSError, Disconnected, LoginFailed):
-            self._disconnect(node)
+            self._disconnect(endpoint)
             return {"ErrorCode": Error.NETWORK_EXCEPTION}
         except (NoResponse, Malformed) as error:
             raise NoValidResponse(f"n{node} sent no valid response to {name}: {error}") from error
         with self._lock:
-            self._idle[node].append(connection)
+            self._idle[endpoint].append(connection)
         return response
 
-    def _disconnect(self, node: int) -> None:
+    def _disconnect(self, endpoint: Endpoint) -> None:
         with self._lock:
-            idle = self._idle.pop(node, [])
+            idle = self._idle.pop(endpoint, [])
         for connection in idle:
             connection.close()
 
@@ -130,7 +135,7 @@ class Cluster:
 
     def controller(self) -> int:
         """With ZooKeeper, only the controller takes administrative requests. Other brokers forward them, and name any node."""
-        return self.any_node() if self._controller in self.absent or self._controller not in self._brokers else self._controller
+        return self.any_node() if self._controller in self.absent or self._controller not in self.brokers else self._controller
 
     def metadata(self, node: int, topic: str) -> dict[int, Roles]:
         """Returns the roles in each partition according to one broker."""

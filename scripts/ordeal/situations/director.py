@@ -12,13 +12,14 @@ from collections.abc import Callable, Collection
 from ordeal.kafka.primitives import Malformed
 from ordeal.situations import catalog
 from ordeal.situations.cluster import Cluster
-from ordeal.situations.episode import ELECTION, QUIET, RESTART, TOPIC_PREFIX, Episode
-from ordeal.situations.outcomes import Journal, NotReached, Unsupported, Violation
+from ordeal.situations.episode import ELECTION, QUIET, RESTART, STALL_S, TOPIC_PREFIX, Episode
+from ordeal.situations.outcomes import Journal, NoRace, NotReached, Unsupported, Violation
 from ordeal.situations.replication.walk import WRITERS, Walk
 from ordeal.situations.rounds import OF_LINKS, OF_PROCESSES, Rounds, TimeIsUp
 from ordeal.testbed.nemesis import Nemesis
 
 SERVED_SHARE = 0.6  # of the time, at least, the workload's writes are acknowledged
+CALM_START_S = 4  # in which most episodes complete once
 REST_MAX_S = 5
 TOPICS_MAX = 30  # per situation
 
@@ -43,15 +44,16 @@ class Director:
         self._cluster.faults_over.set()
         return not self._walk or self._have_ended(self._faulting)
 
-    def finish(self, healthy: bool) -> bool:
-        """Returns true once every episode has ended, and the replicas have been compared."""
-        if not self._recovered.is_set():
-            if healthy:
-                self._cluster.calm_since = time.monotonic()
-                self._finishing.append(self._thread(self._compare_replicas))
-            else:
-                self._cluster.closed.set()
-            self._recovered.set()
+    def begin_last_checks(self, healthy: bool) -> None:
+        if healthy:
+            self._cluster.calm_since = time.monotonic()
+            self._finishing.append(self._thread(self._compare_replicas))
+        else:
+            self._cluster.closed.set()
+        self._recovered.set()
+
+    def has_ended(self) -> bool:
+        """Whether every episode has ended, and the replicas have been compared."""
         return self._have_ended(self._finishing)
 
     def close(self) -> None:
@@ -85,7 +87,7 @@ class Director:
         cluster, chance = self._cluster, random.Random(f"{self._seed} {situation}")
         variations = itertools.cycle((QUIET, *chance.sample((ELECTION, RESTART), 2)))
         versions = itertools.cycle(chance.sample((1, 2), 2) if cluster.features.get("transaction.version", 0) >= 2 else (1,))
-        topic, topics, rest_s = "", 0, chance.uniform(0, 2)
+        topic, topics, rest_s = "", 0, chance.uniform(0, 1)
         for number in itertools.count(1):
             is_last = topics >= TOPICS_MAX or cluster.faults_over.wait(rest_s * cluster.time_scale)
             if is_last:
@@ -96,6 +98,8 @@ class Director:
             ended = self._attempt(situation, episode, functools.partial(catalog.EPISODES[situation], episode))
             if is_last or isinstance(ended, Unsupported) or (isinstance(ended, Violation) and not ended.defect):
                 return
+            if ended and cluster.calm_since and time.monotonic() - cluster.calm_since > STALL_S * cluster.time_scale:
+                return  # it has waited for a calm cluster already
             topic, topics = "" if ended else episode.reusable_topic, topics + episode.topics_created
             rest_s = chance.uniform(0, 2) * (1 + topics / 2) if self._journal.reached[situation] else 0.5
 
@@ -107,12 +111,12 @@ class Director:
                 work()
             except NotReached as reason:
                 self._journal.record_missed(situation, str(reason))
-                return reason
+                return None if isinstance(reason, NoRace) else reason
             except (Malformed, IndexError) as error:
                 self._journal.record_missed(situation, f"a response lacks a part that was requested ({error})")
                 return error
             except Violation as violation:
-                self._journal.record_violation(situation, episode.name, violation, began_ns, episode.steps.copy())
+                self._journal.record_violation(situation, f"{episode.name}.", violation, began_ns, episode.steps.copy())
                 return violation
         self._journal.record_reached(situation, variation)
         return None
@@ -124,10 +128,11 @@ class Director:
     def _inject(self, nemesis: Nemesis, servers: list[int]) -> None:
         try:
             walk = self._walk = Walk(Episode(self._cluster, f"{TOPIC_PREFIX}replication", self._seed), self._journal)
+            inspected = self._cluster.nodes if walk.followers_report_log_ends() else []
         except (NotReached, Violation) as reason:
             self._journal.record_missed("replicas-compared", str(reason))
             return
-        loops: list[Callable[[], float]] = [walk.elect]
+        loops: list[Callable[[], float]] = [walk.elect, *(functools.partial(walk.inspect_logs, node) for node in inspected)]
         for node in self._cluster.nodes:
             loops += [functools.partial(walk.read, node), *(functools.partial(walk.write, node, acks) for acks in (1, *[-1] * WRITERS))]
         self._faulting += [self._thread(self._repeat, loop) for loop in loops]
@@ -144,7 +149,7 @@ class Director:
         """Takes the round that has run least, and counts it as behind if one of its situations has not been reached."""
         available, chance = OF_PROCESSES | (OF_LINKS if len(self._cluster.nodes) > 2 else {}), random.Random(self._seed)
         runs: Counter[Callable[[Rounds], None]] = Counter()
-        rounds.wait(2)
+        rounds.wait(CALM_START_S)
         while True:
             behind = {one for one, situations in available.items() if not all(self._journal.reached[name] for name in situations)}
             chosen = min(available, key=lambda one: runs[one] - 0.7 * (one in behind) + chance.random())

@@ -1,6 +1,7 @@
 """How an attempt to reach a situation ends, and the file that records it (docs/formats/trial.md)."""
 
 import json
+import re
 import threading
 import time
 from collections import Counter
@@ -8,19 +9,20 @@ from collections.abc import Collection, Mapping, Sequence
 from pathlib import Path
 
 FILE = "situations.jsonl"
+DIVERGENCE = "compaction-divergence"
 # Defects of released versions of Apache Kafka that a check recognizes, and that --accept can name.
 KNOWN_DEFECTS = {
     "KAFKA-14359": "a producer that a partition does not know may begin with any sequence number, so its first batches can be reordered",
     "KAFKA-20734": "a partition that has no leader when a transaction ends gets no marker",
     "KAFKA-14402": "a record that arrives after its transaction has ended opens a transaction that never ends (fixed in 3.6)",
     "KAFKA-12890": "a group waits forever for a member that never sends SyncGroup",
-    "compaction-divergence": "a replica that is away while a tombstone or a transaction marker is compacted away never learns of it",
+    DIVERGENCE: "a replica that is away while a tombstone or a transaction marker is compacted away never learns of it",
     "producer-snapshot": "a restarted broker knows only the last batch of each producer, and rejects the retry of an earlier one",
 }
 # Any episode with a transaction can meet this defect, so the coordinator's log identifies it.
-SKIPPED_MARKER = "KAFKA-20734", "while trying to send transaction markers for {episode}."
+SKIPPED_MARKER = "KAFKA-20734"
 OF_SKIPPED_MARKER = ("hanging-transaction", "fused-transactions", "aborted-transaction-read", "lost-commit", "stalled", "wrong-table",
-                     "zombie-write")  # fmt: skip
+                     "zombie-write", "wrong-response", "torn-transaction")  # fmt: skip
 
 
 class NotReached(Exception):
@@ -29,6 +31,10 @@ class NotReached(Exception):
 
 class Unsupported(NotReached):
     """The cluster lacks a feature, so further attempts are pointless."""
+
+
+class NoRace(NotReached):
+    """The episode has ended and its checks have passed, but its requests did not overlap."""
 
 
 class NoValidResponse(NotReached):
@@ -45,6 +51,20 @@ class Violation(Exception):
 def require(condition: object, violated: str, text: str, defect: str = "") -> None:
     if not condition:
         raise Violation(violated, text, defect)
+
+
+def reached_if(condition: object, otherwise: str) -> None:
+    if not condition:
+        raise NoRace(otherwise)
+
+
+def without_markers(run: Path) -> set[str]:
+    """Returns the transactional ids for which a coordinator has logged that it skipped a marker."""
+    message, found = re.compile(r"while trying to send transaction markers for ([^,\s]+)"), set()
+    for path in run.glob("nodes/*/broker.log"):
+        with path.open(errors="replace") as log:
+            found |= {match[1] for match in map(message.search, log) if match}
+    return found
 
 
 class Journal:
@@ -64,10 +84,11 @@ class Journal:
     def record_missed(self, situation: str, why: str) -> None:
         self._append("missed", situation=situation, why=why)
 
-    def record_violation(self, situation: str, episode: str, violation: Violation, since_ns: int, steps: Sequence[str]) -> None:
+    def record_violation(self, situation: str, prefix: str, violation: Violation, since_ns: int, steps: Sequence[str]) -> None:
+        """`prefix` is that of the transactional ids that were in use."""
         self.reached[situation] += 1
-        if violation.property in OF_SKIPPED_MARKER:
-            violation.defect = self._logged_defect(episode) or violation.defect
+        if violation.property in OF_SKIPPED_MARKER and any(one.startswith(prefix) for one in without_markers(self._file.parent)):
+            violation.defect = SKIPPED_MARKER
         if violation.defect not in self._accepted:
             self.alarm = self.alarm or f"{violation.property}: {violation}"
         fields = {"property": violation.property, "text": str(violation), "defect": violation.defect}
@@ -78,15 +99,6 @@ class Journal:
 
     def record_end(self) -> None:
         self._append("end")
-
-    def _logged_defect(self, episode: str) -> str:
-        defect, message = SKIPPED_MARKER
-        wanted = message.format(episode=episode).encode()
-        for path in self._file.parent.glob("nodes/*/broker.log"):
-            with path.open("rb") as log:
-                if any(wanted in line for line in log):
-                    return defect
-        return ""
 
     def _append(self, event: str, **fields: object) -> None:
         with self._lock, self._file.open("a") as out:

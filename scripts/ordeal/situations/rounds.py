@@ -14,7 +14,7 @@ from ordeal.situations.replication.walk import Walk
 from ordeal.testbed.nemesis import Nemesis
 
 Fault = dict[str, Any]  # a step of a plan
-FAULTS = ("net.delay", "net.partition", "net.simplex", "proc.kill", "proc.pause", "proc.restart")
+FAULTS = ("net.delay", "net.loss", "net.partition", "net.simplex", "proc.kill", "proc.pause", "proc.restart")
 COMMAND_S = 300
 EVICTION_S = 5
 RECOVERY_S = 15
@@ -41,6 +41,12 @@ class Rounds:
         with self._slow_replication():
             self.wait(3)
 
+    def lossy_links(self) -> None:
+        """Packets between the brokers are lost, so that messages on one connection overtake those on another."""
+        loss = {"do": "net.loss", "on": _hosts(self._cluster.nodes), "params": {"percent": 8, "listeners": ["replication"]}}
+        with self._faults(*[loss] * can_delay_links()):
+            self.wait(2.5)
+
     def broken_link(self) -> None:
         """Two brokers cannot replicate from each other, but both stay in the ISR."""
         one, other = self._random.sample(self._cluster.nodes, 2)
@@ -59,9 +65,7 @@ class Rounds:
 
     def slow_metadata(self) -> None:
         """A broker learns of elections and ISR changes later than the others."""
-        node = next(self._victims)
-        others = [server for server in self._servers if server != node]
-        with self._slow_replication(), self._faults(*self._delay(others, [node], 200, "control")):
+        with self._slow_replication(), self._late_metadata(next(self._victims)):
             self.wait(2.5)
 
     def crash(self) -> None:
@@ -117,16 +121,22 @@ class Rounds:
         node = next(self._victims)
         with self._slow_replication(slow=node):
             self.wait(0.3)
-            with self._absent(node, _of_processes(verb, f"n{node}")):
-                self.wait(down_s)
-            self._cluster.restarts[node] += verb != "proc.pause"
-            self.wait(1)
+            with contextlib.ExitStack() as rejoining:
+                with self._absent(node, _of_processes(verb, f"n{node}")):
+                    self.wait(down_s)
+                    rejoining.enter_context(self._late_metadata(self._random.choice(self._cluster.nodes)))
+                self._cluster.restarts[node] += verb != "proc.pause"
+                self.wait(1.2)
+
+    def _late_metadata(self, node: int) -> contextlib.AbstractContextManager[None]:
+        others = [server for server in self._servers if server != node]
+        return self._faults(*(self._delay(others, [node], 200, "control") if others else ()))
 
     @contextlib.contextmanager
     def _absent(self, node: int, fault: Fault) -> Iterator[None]:
         """Injects a fault that takes a broker out of the cluster, and waits until it has left the ISRs."""
         with self._cluster.failing(node), self._faults(fault):
-            deadline = time.monotonic() + EVICTION_S * self._cluster.time_scale
+            deadline = time.monotonic() + EVICTION_S * self._cluster.time_scale**0.5
             while len(self._cluster.nodes) > 2 and time.monotonic() < deadline and not self._walk.has_evicted(node):
                 self.wait(0.1)
             yield
@@ -169,6 +179,7 @@ OF_PROCESSES: dict[Callable[[Rounds], None], tuple[str, ...]] = {
 }
 OF_LINKS: dict[Callable[[Rounds], None], tuple[str, ...]] = {
     Rounds.slow_links: ("elected-before-truncation", "end-offset-of-new-leader", "election-during-reassignment"),
+    Rounds.lossy_links: (),
     Rounds.broken_link: ("unreplicated-tail", "competing-tails"),
     Rounds.stale_metadata: ("missed-epochs",),
     Rounds.slow_metadata: ("joiner-elected",),

@@ -13,7 +13,7 @@ from pathlib import Path
 from ordeal import layout
 from ordeal.errors import meant, usage
 from ordeal.kafka.primitives import Malformed, of_id
-from ordeal.situations.catalog import BROKER_SETTINGS
+from ordeal.situations import settings as situation_settings
 from ordeal.targets import capabilities, kafka_files, kafka_metadata, zookeeper
 from ordeal.targets.base import Target, no_mutations
 from ordeal.targets.kafka_properties import broker_properties, properties, voters_of, write
@@ -26,6 +26,7 @@ JVM = ("-server", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20", "-XX:InitiatingHeap
 LIGHT_LOAD = ("-XX:TieredStopAtLevel=1",)  # the optimizing compiler would only delay the steps of scripts and situations
 METADATA_NODES_MIN = {ZOOKEEPER: 1, KRAFT: 0}  # also the default
 RECOMMENDED_HEAP = ("-Xms1g", "-Xmx1g")  # that of kafka-server-start.sh; benchmarks use it
+STARTUP_FAILURE = "Fatal error during KafkaServer startup"  # with ZooKeeper, the port opens before the broker registers
 SIGTERM_EXIT = 143  # how a JVM leaves that was asked to: an orderly stop
 
 
@@ -89,8 +90,8 @@ class KafkaBroker(Target):
         self._choose_mode(given.get("kafka_mode"))
         self._fit(terminal)
         known = set().union(*(build.names() for build in self.builds))
-        for name in BROKER_SETTINGS.keys() - known if self.spec.situations else ():
-            self.spec.settings.pop(name, None)
+        if self.spec.situations:
+            self.spec.settings = situation_settings.for_kafka(self.spec.settings, known)
         refuse_unknown(self.spec.settings, known, self.title)
         for build in self.builds:
             kafka_files.ensure_archive(build, terminal)
@@ -158,7 +159,7 @@ class KafkaBroker(Target):
         log = str(self.log(run, node))
         port = layout.CONTROLLER_PORT if node in self.metadata_nodes() else layout.CLIENT_PORT
         return {"id": f"n{node}", "kind": "node", "argv": self._argv(self.kafka, run, node), "cwd": str(self.folder(run, node)), "stdout": log, "stderr": log,
-                "port": port, "ready_timeout_ms": self.start_s * 1000, "clean_codes": [0, SIGTERM_EXIT], "wait": True}
+                "port": port, "ready_timeout_ms": self.start_s * 1000, "clean_codes": [0, SIGTERM_EXIT], "startup_failure": STARTUP_FAILURE, "wait": True}
 
     def upgraded_argv(self, run: Path, node: int) -> list[str]:
         return self._argv(self.upgraded, run, node)

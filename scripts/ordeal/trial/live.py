@@ -8,7 +8,7 @@ from collections import Counter
 from dataclasses import dataclass, field
 
 from ordeal.app.disruptions import with_instance_names
-from ordeal.situations.episode import TOPIC_PREFIX
+from ordeal.situations.catalog import PREFIXES
 from ordeal.terminal import count
 
 RATE_WINDOW_S = 2.0
@@ -87,7 +87,7 @@ class Live:
 
     def below(self, now: float) -> str:
         faults = ", ".join(f"{words} ({now - since:.0f} s)" for words, since in self.faults.values()) or "no fault"
-        shown = sorted(p for p in self.partitions.items() if not str(p[0][0]).startswith(("__", TOPIC_PREFIX)))
+        shown = sorted(p for p in self.partitions.items() if not str(p[0][0]).startswith(("__", *PREFIXES)))
         leaders = " · ".join(f"{t}/{p} n{at.leader} e{at.epoch}" for (t, p), at in shown[:LEADERS_SHOWN])
         full = sum(1 for _, at in shown if at.isr >= self.replicas)
         isr = f" · ISR full {full}/{len(shown)}" if shown else ""

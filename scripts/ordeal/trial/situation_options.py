@@ -9,21 +9,24 @@ from ordeal.config.catalog import plan_text
 from ordeal.config.settings import DEFAULTS
 from ordeal.config.spec import Spec
 from ordeal.errors import meant, usage
-from ordeal.situations import catalog, rounds
+from ordeal.situations import catalog, rounds, settings
 from ordeal.situations.outcomes import KNOWN_DEFECTS
 
 PLAN = "situations"
+DEFAULT_FOR = (targets.DEFAULT, "kafka")
 DEFAULT_FROM_S = 30
+RATE = 1000  # of the default workload, which leaves the CPUs to the situations
 HELP = "docs/reference/situations.md lists them"
 
 
 def add_options(parser: argparse.ArgumentParser) -> None:
-    text = "do not fail if a situation shows this known defect of Apache Kafka, which the verdict names; can be repeated"
-    parser.add_argument("--accept", action="append", default=[], metavar="DEFECT", help=text)
+    text = "do not fail if a situation shows one of these known defects of Apache Kafka, which the verdict names"
+    parser.add_argument("--accept", action="append", default=[], metavar="DEFECT,...", help=text)
 
 
 def apply(spec: Spec, arguments: argparse.Namespace, plan: plans.Plan) -> None:
-    for name in arguments.accept:
+    accepted = [name.strip() for names in arguments.accept for name in names.split(",")]
+    for name in accepted:
         if name not in KNOWN_DEFECTS:
             raise usage(f"--accept: there is no known defect {name!r}{meant(name, KNOWN_DEFECTS)}", HELP)
     given = [*plan.fields.get("cluster", {}).get("config", ()), *dict(map(setting, arguments.settings))]
@@ -31,7 +34,7 @@ def apply(spec: Spec, arguments: argparse.Namespace, plan: plans.Plan) -> None:
     if arguments.plan is None and not spec.script and not obstacle and _suits_default(spec):
         plan = plans.parse(plan_text(PLAN).encode(), PLAN)
         spec.plan_name, spec.plan_text, spec.places, spec.min_faults = plan.name, plan.text, plan.places, plan.fields["min_faults"]
-    spec.situations, spec.accepted_defects = plan.fields.get("situations", []), arguments.accept
+    spec.situations, spec.accepted_defects = plan.fields.get("situations", []), accepted
     if not spec.situations:
         if spec.accepted_defects:
             raise usage(f"--accept applies to situations, but plan {plan.name} has none", "add --plan situations")
@@ -42,12 +45,14 @@ def apply(spec: Spec, arguments: argparse.Namespace, plan: plans.Plan) -> None:
     if obstacle:
         raise usage(f"plan {plan.name}: situations are not supported with {obstacle}", "use --plan mixed")
     spec.faults = list(rounds.FAULTS)
-    spec.settings |= catalog.BROKER_SETTINGS
+    spec.settings |= settings.REQUIRED
+    if spec.workload == DEFAULTS["workload"] and arguments.rate is None and "rate" not in plan.fields.get("workload", {}):
+        spec.rate = RATE
 
 
 def _suits_default(spec: Spec) -> bool:
     """A named workload, client or guarantee, a short trial and a limit on outages were chosen with the faults of `mixed` in mind."""
-    is_usual = (spec.target, spec.plan_name, spec.workload) == (targets.DEFAULT, DEFAULTS["plan"], DEFAULTS["workload"])
+    is_usual = spec.target in DEFAULT_FOR and (spec.plan_name, spec.workload) == (DEFAULTS["plan"], DEFAULTS["workload"])
     is_usual = is_usual and spec.client == DEFAULTS["client"] and spec.promises == "declared"
     return is_usual and spec.nodes >= 3 and spec.time_s >= DEFAULT_FROM_S and not spec.max_unavailable_s
 
@@ -55,6 +60,6 @@ def _suits_default(spec: Spec) -> bool:
 def _obstacle(spec: Spec, given_settings: list[str]) -> str:
     if not targets.find(spec.target).controlled:
         return f"--target {spec.target}, because they need brokers that the trial starts"
-    if conflicts := catalog.conflicting_settings(given_settings):
+    if conflicts := settings.conflicts(given_settings):
         return f"the setting {conflicts[0]}, because their checks depend on its value"
     return "--app" if spec.app else "--until-checked" if spec.until_checked is not None else ""

@@ -8,7 +8,8 @@ from typing import Any
 
 from ordeal import paths
 from ordeal.errors import OrdealError
-from ordeal.situations.outcomes import FILE, KNOWN_DEFECTS
+from ordeal.situations.catalog import PREFIXES
+from ordeal.situations.outcomes import FILE, KNOWN_DEFECTS, OF_SKIPPED_MARKER, SKIPPED_MARKER, without_markers
 from ordeal.trial.outcome import demote
 
 Row = dict[str, Any]
@@ -20,6 +21,8 @@ PROPERTIES = {
     "stalled": "a healthy cluster completes requests, rebalances and reassignments",
     "unfenced-fetch": "a fetch in an old leader epoch is rejected",
     "wrong-lookup": "a lookup by time or by leader epoch returns the right offset",
+    "wrong-response": "each response to a probe is one that its model of the protocol allows",
+    "incomplete-isr": "every in-sync replica has all committed records",
     "wrong-table": "a compacted partition yields the last committed value of each key",
     "uncommitted-offset": "a group's offset is the one that was committed last",
 }
@@ -35,6 +38,7 @@ FIELDS: dict[str, dict[str, type]] = {
 
 def apply(verdict: Row, run: Path, accepted: Collection[str], faults: list[Row]) -> None:
     events = _read(run / FILE)
+    _name_defect_in_workload(verdict, run)
     if events:
         rows = verdict["situations"] = [_summary(name, text, events) for name, text in events[0]["situations"].items()]
         shown: Counter[tuple[str, str, str]] = Counter()
@@ -51,6 +55,13 @@ def apply(verdict: Row, run: Path, accepted: Collection[str], faults: list[Row])
 def reached_line(verdict: Row) -> str:
     rows = verdict["situations"]
     return f"reached {sum(bool(row['reached']) for row in rows)} of {len(rows)} situations"
+
+
+def _name_defect_in_workload(verdict: Row, run: Path) -> None:
+    fits = any(row["status"] == "violated" and row["name"] in OF_SKIPPED_MARKER for row in verdict["properties"])
+    if fits and (ids := sorted(one for one in without_markers(run) if not one.startswith(PREFIXES))):
+        text = f"a coordinator skipped a marker of {ids[0]}, which is the known defect {SKIPPED_MARKER}"
+        verdict["reasons"].append(f"{text}; --accept does not cover the workload's history")
 
 
 def _read(path: Path) -> list[Row]:

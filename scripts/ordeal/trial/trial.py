@@ -304,6 +304,8 @@ class Trial:
             if not left_down:
                 unhealthy = problem if reply.get("unproven") or self.monitor.failed_faults else f"every fault was healed, but {problem}"
                 self.unmet.append(unhealthy)
+        if self._situations:
+            self._situations.on_healed(healthy=not unhealthy)
         self.monitor.sleep(min(AFTER_HEAL_S, self.spec.time_s / 5))
         return unhealthy
 
@@ -337,7 +339,7 @@ class Trial:
         self.phases["drain"] = time.monotonic_ns()
         self.unmet += self.clients.stop()
         if self._situations:
-            self._situations.finish(healthy=not unhealthy)
+            self._situations.finish()
         if effective.settings(s, self.read_back).get("log.retention.acts"):  # retention must not delete segments during the final read
             self.monitor.sleep(1 + min(10, int(s.settings.get("log.retention.check.interval.ms", 0)) / 500))
         audited = self.clients.audit()

@@ -32,6 +32,7 @@ int run_scenario(const std::string& scenario);
 int run_probe(const std::string& bootstrap);
 int run_credentials(const std::string& path);
 int run_token(const std::string& key_file, const std::string& claims);
+int run_models(const std::string& text, int signals);
 int run_balance();
 int run_move(const std::string& bootstrap, const std::string& wanted);
 int run_settings(const workload::LogConfig& config);

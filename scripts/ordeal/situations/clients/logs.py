@@ -1,5 +1,6 @@
 """Writes batches to one partition, and reads them as a consumer does."""
 
+import contextlib
 import itertools
 import time
 from collections import Counter
@@ -13,9 +14,10 @@ from ordeal.situations.episode import Episode, Reply
 from ordeal.situations.outcomes import NotReached, Violation, require
 
 Batch = dict[str, Any]  # as ordeal.kafka.batches describes it
-ABORT_MARKER = "hex:00000000"
+ABORT_MARKER, COMMIT_MARKER = "hex:00000000", "hex:00000001"
 FILLER = "filler"  # the key of records that only move the end of the log
 EARLIEST = -2
+FOLLOWER_FETCH = 11  # from this version on, a consumer may fetch from any replica
 COMPACTED = {"cleanup.policy": "compact", "segment.ms": 100, "min.cleanable.dirty.ratio": 0, "delete.retention.ms": 100}
 
 
@@ -92,30 +94,35 @@ class Log:
         require(offset >= end, "inconsistent-offsets", f"{self.at} assigned offset {offset} after it had acknowledged {end - 1}")
         return offset
 
-    def fetch(self, offset: int, max_bytes: int = 1 << 20, **fields: object) -> codec.Values:
+    def fetch(self, offset: int, max_bytes: int = 1 << 20, node: int = 0, **fields: object) -> codec.Values:
         partitions = [{"Partition": self.at.number, "FetchOffset": offset, "PartitionMaxBytes": max_bytes}]
         request = {"IsolationLevel": 1, "Topics": [{"Topic": self.at.topic, "Partitions": partitions}], **fields}
-        reply = self._episode.call(self.at, "Fetch", request, f"fetch {self.at} at offset {offset}")
+        reply = self._episode.call(node or self.at, "Fetch", request, f"fetch {self.at} at offset {offset}")
         response = reply.body if reply.error == Error.OFFSET_OUT_OF_RANGE else reply.ok()
         fetched: codec.Values = response["Responses"][0]["Partitions"][0]
         if not fetched["Records"]:  # a replica that no longer leads may be behind
             self._episode.cluster.roles(self.at)
         return fetched
 
-    def read(self, start: int | None = None, defect: str = "") -> list[Record]:
-        """Returns the committed records, up to one that is appended first, so that the result cannot be stale."""
+    def read(self, start: int | None = None, node: int = 0) -> list[Record]:
+        """Returns the committed records."""
+        found = (record for fetched in self.scan(start, node) for record in delivered(fetched) if record.offset >= fetched["FetchOffset"])
+        return [record for record in found if record.key != FILLER]
+
+    def scan(self, start: int | None = None, node: int = 0) -> list[codec.Values]:
+        """Returns a consumer's responses, up to a record that is appended first, so that the result cannot be stale."""
         position, last, blocked = self.start if start is None else start, self.fill(), False
-        found: list[Record] = []
+        found: list[codec.Values] = []
 
         def read_on() -> bool:
             nonlocal position, blocked
             while position <= last:
-                fetched = self.fetch(position, self._episode.random.choice((200, 1 << 20)))
+                fetched = self.fetch(position, self._episode.random.choice((200, 1 << 20)), node)
                 end = max((batch["BaseOffset"] + batch["LastOffsetDelta"] + 1 for batch in complete_batches(fetched)), default=0)
                 if end <= position:
                     blocked = fetched["HighWatermark"] > position >= fetched["LastStableOffset"]
                     return False
-                found.extend(record for record in delivered(fetched) if record.offset >= position and record.key != FILLER)
+                found.append(fetched | {"FetchOffset": position})
                 position = end
             return True
 
@@ -123,8 +130,16 @@ class Log:
             self._episode.until(read_on, TimeoutError())
         except TimeoutError:
             text = f"a reader of {self.at} cannot get past offset {position}, although every transaction has ended"
-            raise Violation("hanging-transaction" if blocked else "stalled", text, defect) from None
+            raise Violation("hanging-transaction" if blocked else "stalled", text) from None
         return found
+
+    def read_replicas(self) -> Iterator[list[Record]]:
+        """Yields the records of each follower that can be read to its end."""
+        roles = self._episode.cluster.roles(self.at)
+        for node in roles.replicas if self._episode.cluster.version("Fetch") >= FOLLOWER_FETCH else ():
+            with contextlib.suppress(Violation, NotReached):  # the caller is explaining a violation that it will report
+                if node != roles.leader:
+                    yield self.read(node=node)
 
     def expect(self, keys: Sequence[str], missing: str = "lost-write", unexpected: str = "aborted-read", start: int | None = None) -> None:
         """Requires that a consumer reads exactly these records, in this order."""

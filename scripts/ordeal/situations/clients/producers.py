@@ -91,11 +91,7 @@ class Transactional(Producer):
         reply = self._call("EndTxn", "commit" if commit else "abort", {"Committed": commit})
         if not reply.error:
             self._added = frozenset()
+            self._episode.cluster.transactions += not self._attempts
             if self._versions and (reply.body["ProducerId"], reply.body["ProducerEpoch"]) != (self.id, self.epoch):
                 self.id, self.epoch, self.sequences = reply.body["ProducerId"], reply.body["ProducerEpoch"], Counter()
         return reply
-
-    def state(self) -> str:
-        request = {"TransactionalIds": [self.coordinator.key]}
-        reply = self._episode.call(self.coordinator, "DescribeTransactions", request, f"describe {self.coordinator.key}")
-        return str(reply.ok()["TransactionStates"][0]["TransactionState"])

@@ -48,7 +48,8 @@ class ShareGroup:
             if locks_are_over := time.monotonic() - since > LOCK_S + time_scale:
                 self.write()
             acquired = consumer.fetch(100)
-            passed_over += bool(acquired and consumer.acknowledge(acquired, ACCEPT) and locks_are_over)
+            if acquired and consumer.acknowledge(acquired, ACCEPT) and locks_are_over:
+                passed_over += min(acquired) > max(owed, default=-1)  # a retried write may have left older records that are not owed
             if lost_fetches != self.lost_fetches or not owed.isdisjoint(acquired):
                 passed_over, since, lost_fetches = 0, time.monotonic(), self.lost_fetches
             waiting = sorted(one for one in owed & self.unsettled if self.deliveries[one] + self.lost_fetches < DELIVERY_LIMIT)

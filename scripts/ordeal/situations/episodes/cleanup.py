@@ -1,24 +1,38 @@
 """Retention, deletion and compaction."""
 
-from collections.abc import Mapping
+from collections.abc import Callable, Iterable, Mapping
 
-from ordeal.situations.clients.logs import COMPACTED, EARLIEST, Log, keys_of, logs
+from ordeal.situations.clients.logs import COMMIT_MARKER, COMPACTED, EARLIEST, Log, Record, complete_batches, keys_of, logs
 from ordeal.situations.clients.producers import Producer, Transactional
 from ordeal.situations.episode import Episode
-from ordeal.situations.outcomes import NotReached, Violation
+from ordeal.situations.outcomes import DIVERGENCE, NotReached, Violation, require
 
 TABLE_READS = 3  # a read that takes longer than delete.retention.ms may miss a tombstone or a marker
-DIVERGENCE = "compaction-divergence"
 
 
-def _expect_table(log: Log, written: Mapping[str, str | None], defect: str = "") -> None:
-    for _ in range(TABLE_READS):
-        table = {record.key: record.value for record in log.read(defect=defect)}
-        wrong = [key for key in sorted({*table, *written}) if table.get(key) != written.get(key)]
-        if not wrong:
-            return
-    found, expected = (of.get(wrong[0]) or "no value" for of in (table, written))
-    raise Violation("wrong-table", f"the key {wrong[0]} of the compacted partition {log.at} has {found} instead of {expected}", defect)
+def _difference(records: Iterable[Record], written: Mapping[str, str | None]) -> str:
+    table = {record.key: record.value for record in records}
+    wrong = (key for key in sorted({*table, *written}) if table.get(key) != written.get(key))
+    return next((f"the key {key} has {table.get(key) or 'no value'} instead of {written.get(key) or 'no value'}" for key in wrong), "")
+
+
+def expect_table(log: Log, written: Mapping[str, str | None], was_absent: Callable[[], bool] = lambda: False) -> None:
+    """A violation matches the known divergence only if a replica was absent, and another one has the right table."""
+    try:
+        for _ in range(TABLE_READS):
+            if not (difference := _difference(log.read(), written)):
+                return
+        raise Violation("wrong-table", f"in the compacted partition {log.at}, {difference}")
+    except Violation as violation:
+        if was_absent() and any(not _difference(records, written) for records in log.read_replicas()):
+            violation.defect = DIVERGENCE
+        raise
+
+
+def _expect_marker(log: Log) -> None:
+    """The log has one committed transaction. Without its marker, a replica that rebuilds its state would take it for open."""
+    has_marker = any(keys_of(batch) == [COMMIT_MARKER] for fetched in log.scan() for batch in complete_batches(fetched))
+    require(has_marker, "hanging-transaction", f"compaction has removed a commit marker from {log.at}, but not its transaction's records")
 
 
 def deleted_prefix(episode: Episode) -> None:
@@ -54,7 +68,7 @@ def compacted_keys(episode: Episode) -> None:
         if turn % 4 == 3:
             log.compact()
             episode.vary(log.at)
-            _expect_table(log, table)
+            expect_table(log, table)
 
 
 def compacted_transactions(episode: Episode) -> None:
@@ -68,11 +82,13 @@ def compacted_transactions(episode: Episode) -> None:
         producer.end(commit).ok()
         table |= entries if commit else {}
         if turn:
-            _expect_table(log, table, DIVERGENCE if has_failed() else "")
+            expect_table(log, table, has_failed)
         for _ in range(2 - turn):  # a marker survives the first pass
             log.compact()
+        if not turn:
+            _expect_marker(log)
     episode.vary(log.at)
-    _expect_table(log, table, DIVERGENCE if has_failed() else "")
+    expect_table(log, table, has_failed)
 
 
 def compaction_without_replica(episode: Episode) -> None:
@@ -86,7 +102,7 @@ def compaction_without_replica(episode: Episode) -> None:
     if away[0] in cluster.roles(log.at).isr:
         raise NotReached("the replica returned before the tombstone was removed")
     episode.make_leader(log.at, away[:1])
-    _expect_table(log, {"retained": "v0"}, DIVERGENCE)
+    expect_table(log, {"retained": "v0"}, lambda: True)
 
 
 SITUATIONS = (deleted_prefix, expired_log, compacted_keys, compacted_transactions, compaction_without_replica)

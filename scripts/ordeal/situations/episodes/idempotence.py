@@ -30,9 +30,9 @@ def retried_batches(episode: Episode) -> None:
     has_failed = episode.cluster.watch_failures()
     written = _written(log, producer, IN_FLIGHT + episode.random.randint(0, 2))
     episode.vary(log.at)
+    _retry(log, *written[-1])  # first, because no known defect affects it
     for batch, offset in written[-IN_FLIGHT:-1]:
         _retry(log, batch, offset, has_failed)
-    _retry(log, *written[-1])
     log.expect(keys_of(*(batch for batch, _ in written), producer.write(log)))
 
 

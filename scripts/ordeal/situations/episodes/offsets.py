@@ -5,7 +5,7 @@ import functools
 from ordeal.situations.clients.groups import SPARE, TESTED, ClassicMember, Group, committed_offset
 from ordeal.situations.clients.producers import Transactional
 from ordeal.situations.episode import Episode
-from ordeal.situations.outcomes import NotReached, require
+from ordeal.situations.outcomes import NotReached, reached_if, require
 
 REGRESSION = "committed-offset-regression"
 EXPIRY_CHECK_S = 1.2  # the plan's offsets.retention.check.interval.ms, twice and more
@@ -32,15 +32,18 @@ def commit_in_flight(episode: Episode) -> None:
     """An offset is fetched while its commit is being replicated, and then the coordinator changes."""
     group = Group(episode)
     group.commit(known := 1).ok()
+    was_in_flight = False
     for offset in range(2, 6):
         commit = episode.in_background(functools.partial(group.commit, offset, attempts=1))
         episode.sleep(0.01)
         known = max(known, committed_offset(group.fetch(stable=False)))
+        was_in_flight |= not commit.done()
         episode.failover(group.coordinator, at_once=True)
         known = known if commit.result().error else offset
         found = group.committed()
         require(found >= known, REGRESSION, f"the offset of group {episode.name} went back from {known} to {found}")
         known = found
+    reached_if(was_in_flight, "each commit had ended before the fetch")
 
 
 def staged_offset(episode: Episode) -> None:
@@ -85,13 +88,15 @@ def expiry_of_staged_offset(episode: Episode) -> None:
     """An offset is due to expire while a transaction has staged its replacement."""
     group, producer = _with_stable_offsets(episode)
     for partition in (TESTED, SPARE):
-        fields = group.commit_fields(1, partition=partition) | {"RetentionTimeMs": 1500}
-        group.call("OffsetCommit", f"commit offset 1 of partition {partition} for 1.5 s", fields, version=4).ok()
+        fields = group.commit_fields(1, partition=partition) | {"RetentionTimeMs": 2500}
+        group.call("OffsetCommit", f"commit offset 1 of partition {partition} for 2.5 s", fields, version=4).ok()
     producer.stage(group, 2).ok()
+    was_unexpired = committed_offset(group.fetch(stable=False)) == 1
     episode.until(lambda: committed_offset(group.fetch(False, SPARE)) < 0, NotReached("no offset expired"))
     producer.end(True).ok()
     episode.vary(group.coordinator)
     group.expect(2)
+    reached_if(was_unexpired, "the offset had expired before another was staged")
 
 
 SITUATIONS = (empty_group_fails_over, commit_in_flight, staged_offset, fetch_before_marker, commit_overtakes_transaction,

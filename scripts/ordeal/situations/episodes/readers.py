@@ -1,23 +1,33 @@
 """Consumers that locate their position by leader epoch or by time."""
 
 from ordeal.kafka import codec
-from ordeal.situations.clients.logs import complete_batches, logs
+from ordeal.situations.clients.logs import Log, complete_batches, logs
 from ordeal.situations.clients.producers import Producer
+from ordeal.situations.cluster import Roles
 from ordeal.situations.episode import Episode
 from ordeal.situations.outcomes import NotReached, require
 
 
+def _require_fenced(response: codec.Values, log: Log, old: Roles, reader: str) -> None:
+    served = [one for topic in response.get("Responses", ()) for row in topic["Partitions"] for one in complete_batches(row)]
+    newest = max((batch["PartitionLeaderEpoch"] for batch in served), default=-1)
+    text = f"n{old.leader} served records of leader epoch {newest} to a fetch of {log.at} in epoch {old.epoch}"
+    require(not newest > old.epoch >= 0, "unfenced-fetch", f"{text}, so the {reader} cannot detect a truncation")
+
+
 def fetch_in_old_epoch(episode: Episode) -> None:
-    """A reader misses two elections and keeps fetching from the same broker, inside and outside its fetch session."""
+    """A consumer and a follower miss two elections and keep fetching from the same broker, inside and outside a fetch session."""
     episode.cluster.need("Fetch", 9)
     (log,) = logs(episode)
     old = episode.cluster.roles(log.at)
 
-    def fetch_at(offset: int, **session: int) -> codec.Values:
+    def request_at(offset: int) -> codec.Values:
         partition = {"Partition": 0, "CurrentLeaderEpoch": old.epoch, "FetchOffset": offset, "PartitionMaxBytes": 1 << 16}
-        request = {"Topics": [{"Topic": log.at.topic, "Partitions": [partition]}], **session}
+        return {"Topics": [{"Topic": log.at.topic, "Partitions": [partition]}]}
+
+    def fetch_at(offset: int, **session: int) -> codec.Values:
         what = f"fetch at offset {offset} in leader epoch {old.epoch}" + " in a session" * bool(session)
-        response = episode.call(old.leader, "Fetch", request, what, attempts=1).body
+        response = episode.call(old.leader, "Fetch", request_at(offset) | session, what, attempts=1).body
         if response["ErrorCode"]:
             raise NotReached("the connection or the fetch session was lost")
         return response
@@ -28,13 +38,12 @@ def fetch_in_old_epoch(episode: Episode) -> None:
     # The metadata can be ahead of the replicas, so only a record shows that the epoch has begun.
     epoch = episode.cluster.roles(log.at, refresh=False).epoch
     episode.until(lambda: log.epoch_of(log.fill()) >= epoch, NotReached("no record was written in the new epoch"))
-    offset = log.end - 1
+    if old.epoch >= 0:  # a follower's late fetch claims no record, so that it cannot advance the high watermark
+        request = request_at(0) | {"ReplicaId": next(node for node in old.replicas if node != old.leader)}
+        _require_fenced(episode.cluster.call(old.leader, "Fetch", request, as_broker=True), log, old, "follower")
     sessions = [{"SessionId": session_id, "SessionEpoch": epoch} for epoch in (1, -1) if session_id]  # -1 closes it
     for session in ({}, *sessions):
-        served = [one for topic in fetch_at(offset, **session)["Responses"] for row in topic["Partitions"] for one in complete_batches(row)]
-        newest = max((batch["PartitionLeaderEpoch"] for batch in served), default=-1)
-        text = f"n{old.leader} served records of leader epoch {newest} to a fetch of {log.at} in epoch {old.epoch}"
-        require(not newest > old.epoch >= 0, "unfenced-fetch", f"{text}, so the reader cannot detect a truncation")
+        _require_fenced(fetch_at(log.end - 1, **session), log, old, "consumer")
 
 
 def end_of_old_epoch(episode: Episode) -> None:

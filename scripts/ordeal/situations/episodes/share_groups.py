@@ -5,7 +5,7 @@ import time
 
 from ordeal.situations.clients.shares import ACCEPT, DELIVERY_LIMIT, LOCK_S, REJECT, RELEASE, ShareConsumer, ShareGroup
 from ordeal.situations.episode import Episode
-from ordeal.situations.outcomes import NotReached, require
+from ordeal.situations.outcomes import NotReached, reached_if, require
 
 NO_DELIVERY = "the share consumer got no record"
 
@@ -67,6 +67,7 @@ def release_meets_fetch(episode: Episode) -> None:
         same_epoch = group.log.epoch_of(group.log.fill()) == group.log.epoch_of(group.log.start)
         require(not same_epoch, "double-lock", f"the offsets {taken} of {group.log.at} were delivered while another consumer held them")
     group.drain()
+    reached_if(release.result() and locked.intersection(acquired), "the fetch did not get the released records")
 
 
 def last_delivery(episode: Episode) -> None:

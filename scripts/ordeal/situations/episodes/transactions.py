@@ -7,7 +7,7 @@ from ordeal.kafka.error_codes import Error
 from ordeal.situations.clients.logs import Log, delivered, keys_of, logs
 from ordeal.situations.clients.producers import Transactional
 from ordeal.situations.episode import Episode
-from ordeal.situations.outcomes import NotReached, Unsupported, require
+from ordeal.situations.outcomes import Unsupported, reached_if, require
 
 DIRTY_READ = "aborted-transaction-read"
 
@@ -28,6 +28,12 @@ def _fetch_without(log: Log, offset: int, hidden: Sequence[str], **fields: int) 
     """`hidden` may grow while the fetch waits."""
     leaked = [record.key for record in delivered(log.fetch(offset, **fields)) if record.key in hidden]
     require(not leaked, DIRTY_READ, f"a read_committed fetch of {log.at} delivered {', '.join(leaked)}, which were not committed")
+
+
+def _use_version_2(episode: Episode) -> None:
+    if episode.cluster.features.get("transaction.version", 0) < 2:
+        raise Unsupported("version 1 of the transaction protocol cannot detect this")
+    episode.transaction_version = 2
 
 
 def interleaved_transactions(episode: Episode) -> None:
@@ -59,18 +65,19 @@ def interleaved_transactions(episode: Episode) -> None:
 def waiting_reader(episode: Episode) -> None:
     """A transaction begins, and later aborts, while a fetch is waiting."""
     (log,), producer = logs(episode), Transactional(episode)
-    for min_bytes in (1, 1 << 20):
-        batch = producer.batch(log)
-        fetch = functools.partial(_fetch_without, log, log.fill() + 1, keys_of(batch), MinBytes=min_bytes, MaxWaitMs=800)
-        waiting = episode.in_background(fetch)
+    batch = producer.batch(log)
+    producer.add(log)
+    fetch = functools.partial(_fetch_without, log, log.fill() + 1, keys_of(batch), MaxWaitMs=1500)
+    waiting = []
+    for step in (lambda: producer.write(log, batch), lambda: producer.end(False).ok()):
+        waiting += [episode.in_background(functools.partial(fetch, MinBytes=min_bytes)) for min_bytes in (1, 1 << 20)]
         episode.sleep(0.05)
-        producer.write(log, batch)
-        later = episode.in_background(fetch)
-        episode.sleep(0.05)
-        producer.end(False).ok()
-        waiting.result()
-        later.result()
-        _expect({log: []})
+        step()
+    was_waiting = not all(one.done() for one in waiting)
+    for one in waiting:
+        one.result()
+    _expect({log: []})
+    reached_if(was_waiting, "the fetch had returned before the transaction ended")
 
 
 def fenced_producer(episode: Episode) -> None:
@@ -101,9 +108,7 @@ def timed_out_transaction(episode: Episode) -> None:
 
 def late_end_of_transaction(episode: Episode) -> None:
     """An EndTxn request arrives after its retry, when the next transaction is open."""
-    if episode.cluster.features.get("transaction.version", 0) < 2:
-        raise Unsupported("version 1 of the transaction protocol cannot detect this")
-    episode.transaction_version = 2
+    _use_version_2(episode)
     (log,), producer = logs(episode), Transactional(episode)
     commit = episode.random.random() < 0.5
     first, late = producer.write(log), producer.zombie()
@@ -114,6 +119,23 @@ def late_end_of_transaction(episode: Episode) -> None:
     third = producer.write(log)
     producer.end(not commit).ok()
     log.expect(keys_of(first) if commit else keys_of(second, third), "fused-transactions", "fused-transactions")
+
+
+def late_marker(episode: Episode) -> None:
+    """A coordinator's commit marker arrives after its retry, when the next transaction is open."""
+    episode.cluster.need("WriteTxnMarkers", 2)
+    _use_version_2(episode)
+    (log,), producer = logs(episode), Transactional(episode)
+    first = producer.write(log)
+    producer.end(True).ok()
+    marker = {"ProducerId": producer.id, "ProducerEpoch": producer.epoch, "TransactionResult": True, "TransactionVersion": 2}
+    marker["CoordinatorEpoch"] = episode.cluster.roles(episode.partition_of(producer.coordinator)).epoch
+    marker["Topics"] = [{"Name": log.at.topic, "PartitionIndexes": [log.at.number]}]
+    producer.write(log)
+    episode.vary(log.at)
+    episode.call(log.at, "WriteTxnMarkers", {"Markers": [marker]}, "repeat the commit marker")
+    producer.end(False).ok()
+    log.expect(keys_of(first), "lost-commit", "fused-transactions")
 
 
 def retried_commit(episode: Episode) -> None:
@@ -145,24 +167,28 @@ def write_races_abort(episode: Episode) -> None:
     """A transaction is aborted while its first write to a partition is being verified."""
     episode.cluster.need("Produce", 10)  # older brokers verify nothing, which late_write shows
     first, second = logs(episode, 2)
-    for name in "abc":
+    was_in_flight = False
+    for name in "abcde":
         producer = Transactional(episode, name)
         producer.write(first)
         producer.add(second)
         racing = producer.zombie()
         sent = episode.in_background(functools.partial(racing.send, second, racing.batch(second)))
-        episode.sleep(episode.random.choice((0, 0.002, 0.05, 0.15)))
+        episode.sleep(episode.random.choice((0, 0.002, 0.02, 0.05)))
+        was_in_flight |= not sent.done()
         producer.end(False).ok()
         sent.result()
     _expect({first: [], second: []})
+    reached_if(was_in_flight, "the write had ended before the abort")
 
 
 def concurrent_first_writes(episode: Episode) -> None:
-    """Several transactions begin at the same moment, on partitions that share a leader."""
+    """Several transactions begin at the same moment with batches of one size, on partitions that share a leader."""
     producers = {log: Transactional(episode, str(log.at.number)) for log in logs(episode, 4)}
     for log, producer in producers.items():
         producer.add(log)
-    sent = {log: episode.in_background(functools.partial(producer.write, log, producer.batch(log))) for log, producer in producers.items()}
+    batches = {log: producer.batch(log, {f"p{log.at.number}": episode.name}) for log, producer in producers.items()}
+    sent = {log: episode.in_background(functools.partial(producer.write, log, batches[log])) for log, producer in producers.items()}
     written = {log: keys_of(batch.result()) for log, batch in sent.items()}
     for producer in producers.values():
         producer.end(True).ok()
@@ -180,32 +206,28 @@ def coordinator_fails_in_transaction(episode: Episode) -> None:
     _end(episode, producer, written)
 
 
-def coordinator_fails_before_markers(episode: Episode) -> None:
-    """The coordinator is replaced when it has decided a transaction, but has not yet written all markers."""
-    episode.cluster.need("DescribeTransactions")
+def _fail_over_before_markers(episode: Episode, of_coordinator: bool) -> None:
     committed: dict[Log, list[str]] = {log: [] for log in logs(episode, 3)}
     producer, was_pending = Transactional(episode), False
     for commit in episode.random.sample((True, False), 2):
         for log, keys in committed.items():
             keys += keys_of(producer.write(log)) * commit
         producer.end(commit).ok()
-        was_pending |= producer.state().startswith("Prepare")
-        episode.failover(producer.coordinator, at_once=True)
+        pending = next((log for log in committed if log.fetch(log.end, 1)["LastStableOffset"] < log.end), None)
+        was_pending |= bool(pending)
+        episode.failover(producer.coordinator if of_coordinator else (pending or next(iter(committed))).at, at_once=True)
     _expect(committed)
-    if not was_pending:
-        raise NotReached("the markers were written before the coordinator could be replaced")
+    reached_if(was_pending, "the markers were written before an election could be requested")
+
+
+def coordinator_fails_before_markers(episode: Episode) -> None:
+    """The coordinator is replaced when it has decided a transaction, but has not yet written all markers."""
+    _fail_over_before_markers(episode, of_coordinator=True)
 
 
 def leader_fails_before_marker(episode: Episode) -> None:
     """A partition's leader changes while a transaction on it is ending."""
-    (first, second), producer = logs(episode, 2), Transactional(episode)
-    committed: dict[Log, list[str]] = {first: [], second: []}
-    for commit in episode.random.sample((True, False), 2):
-        for log, keys in committed.items():
-            keys += keys_of(producer.write(log)) * commit
-        producer.end(commit).ok()
-        episode.failover(first.at, at_once=True)
-    _expect(committed)
+    _fail_over_before_markers(episode, of_coordinator=False)
 
 
 def offline_participant(episode: Episode) -> None:
@@ -219,4 +241,4 @@ def offline_participant(episode: Episode) -> None:
 
 SITUATIONS = (interleaved_transactions, waiting_reader, fenced_producer, timed_out_transaction, late_end_of_transaction, retried_commit,
               late_write, write_races_abort, concurrent_first_writes, coordinator_fails_in_transaction, coordinator_fails_before_markers,
-              leader_fails_before_marker, offline_participant)  # fmt: skip
+              late_marker, leader_fails_before_marker, offline_participant)  # fmt: skip

@@ -21,6 +21,7 @@ SITUATIONS = {
     "retry-of-uncommitted-batch": "A batch that a deposed leader had appended is retried at its successor.",
     "end-offset-of-new-leader": "A new leader is queried for the end offset before its high watermark has caught up.",
     "follower-read": "A consumer reads from a follower.",
+    "isr-inspected": "After an election, the log end of each in-sync replica is compared with the committed records.",
     "replicas-compared": "Every replica is read to its end, and compared with the others and with all acknowledgements.",
 }
 JOINED_RECENTLY_S = 0.5
@@ -112,6 +113,25 @@ class PartitionModel:
                 )
                 raise Violation("end-offset-regression", text)
         self._end_offsets.append((offset, epoch, time.monotonic_ns()))
+
+    def on_log_end(self, node: int, isr_epoch: int, end: int, epoch: int, sent_ns: int) -> bool:
+        """Checks the end of an in-sync replica's log and its last epoch. Returns whether it seems to lack a committed record.
+
+        The replica was in an ISR of `isr_epoch` before the request. It may have left since, so only records that were committed in
+        earlier leader epochs prove anything.
+        """
+        committed = [(offset, its_epoch, time_ns) for offset, its_epoch, time_ns in self._end_offsets if time_ns < sent_ns]
+        if earlier := [one for one in committed if one[1] < isr_epoch]:
+            self._reached("isr-inspected")
+            offset, its_epoch, time_ns = max(earlier)
+            if self._lacks(offset - 1, end, epoch):
+                self.since_ns = time_ns
+                text = f"offset {offset - 1} of {self.at} was committed in epoch {its_epoch}, and n{node} is in the ISR of epoch"
+                raise Violation("incomplete-isr", f"{text} {isr_epoch}, but its log ends before offset {end} in epoch {epoch}")
+        return bool(committed) and self._lacks(max(committed)[0] - 1, end, epoch)
+
+    def _lacks(self, offset: int, end: int, epoch: int) -> bool:
+        return end <= offset or (offset in self._read and 0 <= epoch < self._read[offset].epoch)
 
     def _agree(self, earlier: Entry, later: Entry, violated: str) -> None:
         if earlier.value != later.value or (earlier.epoch != later.epoch and min(earlier.epoch, later.epoch) >= 0):

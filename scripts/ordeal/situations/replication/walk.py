@@ -9,11 +9,12 @@ import random
 import threading
 import time
 from collections import Counter
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 
+from ordeal.kafka import codec
 from ordeal.kafka.error_codes import Error
-from ordeal.situations.clients.logs import Batch, batch_of, complete_batches, keys_of
+from ordeal.situations.clients.logs import FOLLOWER_FETCH, Batch, batch_of, complete_batches, keys_of
 from ordeal.situations.clients.producers import Producer
 from ordeal.situations.cluster import Partition
 from ordeal.situations.episode import Episode
@@ -23,7 +24,6 @@ from ordeal.situations.replication.model import PartitionModel
 PARTITIONS = 18
 TICK_S = 0.06
 WRITERS = 3  # per broker, with acks=all; a connection is blocked until its write is acknowledged
-FOLLOWER_FETCH = 11  # from this version on, a consumer may fetch from any replica
 DEBUGGING_REPLICA = -2  # reads any replica of an older broker, including its uncommitted records
 STEPS_SHOWN = 40
 
@@ -64,7 +64,7 @@ class Walk:
             self._journal.record_reached(situation)
 
     @contextlib.contextmanager
-    def _checking(self, subject: Subject) -> Iterator[PartitionModel]:
+    def _checking(self, subject: Subject, situation: str = "replicas-compared") -> Iterator[PartitionModel]:
         """Records the first violation of each partition."""
         with self._lock:
             model = subject.model
@@ -75,7 +75,7 @@ class Walk:
                     subject.violated, since = True, model.since_ns or time.monotonic_ns()
                     before = [step for at, step in model.steps if at <= since][-STEPS_SHOWN // 2 :]
                     after = [step for at, step in model.steps if at > since][: STEPS_SHOWN // 2]
-                    self._journal.record_violation("replicas-compared", self._topic, violation, since, before + after)
+                    self._journal.record_violation(situation, self._topic, violation, since, before + after)
 
     def _refresh(self) -> None:
         found = self._cluster.partitions(self._topic)
@@ -182,6 +182,36 @@ class Walk:
         if led and self._cluster.version("ListOffsets") >= 4:  # the request then carries the leader epoch
             self._list_end_offsets(node, {one.model.at.number: one.model.roles.epoch for one in led})
         return 1.5 * TICK_S * self._cluster.time_scale
+
+    def followers_report_log_ends(self) -> bool:
+        """Another broker may treat a debugging replica as a consumer, so that only leaders respond, with their high watermarks."""
+        replicas = self._cluster.partitions(self._topic)[0].replicas
+        for _ in range(10 if self._cluster.version("Metadata") >= 7 else 0):  # from then on, it has leader epochs
+            self.episode.sleep(0.2 * self._cluster.time_scale)  # the followers may not have created their logs yet
+            if all(self._log_ends(node, [0]) for node in replicas):
+                return True
+        self._journal.record_missed("isr-inspected", "the followers do not report their log ends and leader epochs")
+        return False
+
+    def _log_ends(self, node: int, numbers: Iterable[int]) -> list[codec.Values]:
+        partitions = [{"PartitionIndex": number, "Timestamp": -1} for number in numbers]
+        request = {"ReplicaId": DEBUGGING_REPLICA, "Topics": [{"Name": self._topic, "Partitions": partitions}]}
+        topics = self._cluster.call(node, "ListOffsets", request).get("Topics", ())
+        return [row for topic in topics for row in topic["Partitions"] if not row["ErrorCode"]]
+
+    def inspect_logs(self, node: int) -> float:
+        """Elects a replica that seems to lack a committed record. That succeeds only if it is still in the ISR."""
+        epochs = {  # a reassignment may have emptied a replica since, so then no epoch proves anything
+            one.model.at.number: -1 if one.reassigned else roles.epoch for one in self._subjects if node in (roles := one.model.roles).isr
+        }
+        sent_ns, suspects = time.monotonic_ns(), {}
+        for row in self._log_ends(node, epochs) if epochs else ():
+            with self._checking(self._subjects[row["PartitionIndex"]], "isr-inspected") as model:
+                if model.on_log_end(node, epochs[model.at.number], row["Offset"], row["LeaderEpoch"], sent_ns):
+                    suspects[model.at] = node
+        if suspects and self._cluster.elects:
+            self._cluster.elect(suspects)
+        return TICK_S * self._cluster.time_scale * (4 if self.steady else 1)
 
     def _fetch(self, node: int, subjects: list[Subject], replica_id: int = -1) -> None:
         partitions = [

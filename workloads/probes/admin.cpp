@@ -1,8 +1,7 @@
-#include "simulator/trial/probes/admin.h"
+#include "workloads/probes/admin.h"
 
 #include <algorithm>
 
-#include "broker/coord/placement.h"
 #include "broker/wire/messages/configs.h"
 #include "broker/wire/messages/elections.h"
 #include "broker/wire/messages/metadata.h"
@@ -10,15 +9,16 @@
 #include "broker/wire/messages/reassignments.h"
 #include "broker/wire/messages/topics.h"
 
-namespace ordeal::sim {
+namespace ordeal::probes {
 namespace {
 
 constexpr std::int32_t kAdminTimeoutMs = 400;
 
-meta::TopicPtr existing_topic(const ProbeClient& client, std::string_view name) {
-  meta::TopicPtr topic = client.newest_image()->topic(name);
-  if (!topic) throw Inconclusive{};
-  return topic;
+// Java's String.hashCode, for ASCII.
+std::int32_t hash_of(const std::string& key) {
+  std::uint32_t hash = 0;
+  for (const char letter : key) hash = 31 * hash + static_cast<std::uint8_t>(letter);
+  return static_cast<std::int32_t>(hash);
 }
 
 // No replicas cancel the reassignment.
@@ -39,17 +39,16 @@ env::Task<> elect(ProbeClient* client, TopicPartition at, std::vector<NodeId> re
 env::Task<> set_min_isr(ProbeClient* client, std::string topic, std::int64_t minimum) {
   wire::IncrementalAlterConfigsRequest request;
   request.resources.push_back(
-      {meta::kTopicResource, std::move(topic), {{"min.insync.replicas", 0, std::to_string(minimum)}}});
+      {kTopicResource, std::move(topic), {{"min.insync.replicas", 0, std::to_string(minimum)}}});
   co_await client->administer(std::move(request), 1);
 }
 
 std::vector<NodeId> random_replicas(const ProbeClient& client) {
-  const meta::ImagePtr image = client.newest_image();
-  const auto count = std::min<std::ptrdiff_t>(std::ssize(image->brokers()), client.random().between(2, 4));
+  const std::vector<NodeId> brokers = client.view().registered();
+  const auto count = std::min<std::ptrdiff_t>(std::ssize(brokers), client.random().between(2, 4));
   std::vector<NodeId> replicas;
   while (std::ssize(replicas) < count)
-    if (const NodeId id = client.pick(image->brokers()).first; std::ranges::count(replicas, id) == 0)
-      replicas.push_back(id);
+    if (const NodeId id = client.pick(brokers); std::ranges::count(replicas, id) == 0) replicas.push_back(id);
   return replicas;
 }
 
@@ -57,40 +56,41 @@ std::vector<NodeId> random_replicas(const ProbeClient& client) {
 
 env::Task<Uuid> ensure_topic(ProbeClient* client, std::string name, PartitionId partitions, int replicas,
                              ConfigMap configs) {
-  const meta::ImagePtr image = client->newest_image();
-  if (!image->topic(name)) {
+  if (!client->view().topic(kNoNode, name)) {
     wire::CreateTopicsRequest request{.timeout_ms = kAdminTimeoutMs};
-    const auto factor = static_cast<std::int16_t>(std::min<std::ptrdiff_t>(replicas, std::ssize(image->brokers())));
+    const auto factor =
+        static_cast<std::int16_t>(std::min<std::ptrdiff_t>(replicas, std::ssize(client->view().registered())));
     auto& topic = request.topics.emplace_back(name, partitions, factor);
     configs.insert({{"retention.bytes", "-1"}, {"retention.ms", "-1"}, {"message.timestamp.type", "CreateTime"}});
+    if (!client->is_ordeal() && configs.erase("segment.bytes") > 0) configs["segment.ms"] = "2000";  // at least 1 MB
     for (const auto& [key, value] : configs) topic.configs.push_back({key, value});
     co_await client->administer(std::move(request), 7);
   }
-  co_return existing_topic(*client, name)->id;
+  co_return client->existing_topic(name).id;
 }
 
 env::Task<> add_partition(ProbeClient* client, std::string topic) {
   wire::CreatePartitionsRequest request{.timeout_ms = kAdminTimeoutMs};
-  request.topics.push_back({topic, static_cast<std::int32_t>(existing_topic(*client, topic)->partitions.size() + 1)});
+  request.topics.push_back({topic, static_cast<std::int32_t>(client->existing_topic(topic).partitions.size() + 1)});
   co_await client->administer(std::move(request), 3);
 }
 
-env::Task<TopicPartition> find_coordinator(ProbeClient* client, std::string_view topic, std::string key) {
-  if (!client->newest_image()->topic(topic)) {
+env::Task<TopicPartition> find_coordinator(ProbeClient* client, std::string topic, std::string key) {
+  if (!client->view().topic(kNoNode, topic)) {
     const wire::FindCoordinatorRequest request{.key = key,
-                                               .key_type = static_cast<std::int8_t>(topic == coord::kTransactionTopic)};
+                                               .key_type = static_cast<std::int8_t>(topic == kTransactionTopic)};
     co_await client->administer(request, 3);
   }
-  const auto partitions = static_cast<std::int32_t>(existing_topic(*client, topic)->partitions.size());
-  const TopicPartition at{std::string(topic), coord::coordinating_partition(key, partitions)};
+  const auto partitions = static_cast<std::int32_t>(client->existing_topic(topic).partitions.size());
+  const TopicPartition at{topic, std::abs(hash_of(key) % partitions)};
   client->locate(at);
   co_return at;
 }
 
 env::Task<> reconfigure(ProbeClient* client, TopicPartition at) {
-  const meta::PartitionImage partition = *existing_topic(*client, at.topic)->partition(at.partition);
+  const PartitionView partition = client->existing_partition(at);
   if (has_internal_prefix(at.topic) || client->one_in(4)) {
-    if (!partition.moving()) co_await elect(client, at, partition.replicas);
+    if (!partition.is_moving) co_await elect(client, at, partition.replicas);
   } else if (client->one_in(5)) {
     co_await set_min_isr(client, at.topic, client->random().between(1, 3));
   } else {
@@ -100,4 +100,4 @@ env::Task<> reconfigure(ProbeClient* client, TopicPartition at) {
   }
 }
 
-}  // namespace ordeal::sim
+}  // namespace ordeal::probes

@@ -10,7 +10,7 @@
 
 #include "broker/base/types.h"
 
-namespace ordeal::sim {
+namespace ordeal::probes {
 
 class RetriableFailures {
  public:
@@ -21,6 +21,7 @@ class RetriableFailures {
   void begin_healthy() { is_healthy_ = true; }  // no fault follows
 
   [[nodiscard]] bool has_suspect() const;                    // a request that may fail again
+  [[nodiscard]] bool has_strong_suspect() const;             // one that is worth real time
   [[nodiscard]] std::optional<std::string> lasting() const;  // one that failed repeatedly on the healthy cluster
 
  private:
@@ -39,4 +40,4 @@ class RetriableFailures {
   bool is_healthy_ = false;
 };
 
-}  // namespace ordeal::sim
+}  // namespace ordeal::probes

@@ -5,11 +5,11 @@
 #include "broker/wire/consumer_protocol.h"
 #include "broker/wire/messages/group_admin.h"
 #include "broker/wire/messages/groups.h"
-#include "simulator/trial/probes/admin.h"
-#include "simulator/trial/probes/group.h"
-#include "simulator/trial/probes/model.h"
+#include "workloads/probes/admin.h"
+#include "workloads/probes/group.h"
+#include "workloads/probes/model.h"
 
-namespace ordeal::sim {
+namespace ordeal::probes {
 namespace {
 
 constexpr const char* kClassicRebalance = "ClassicRebalance";
@@ -423,4 +423,4 @@ std::unique_ptr<Model> make_classic_group_model(const ModelOptions& options) {
   return std::make_unique<ClassicGroupModel>(options);
 }
 
-}  // namespace ordeal::sim
+}  // namespace ordeal::probes

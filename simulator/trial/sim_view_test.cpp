@@ -1,9 +1,9 @@
 #include <doctest/doctest.h>
 
 #include "faults/plan/draw.h"
-#include "simulator/trial/probes/kinds.h"
-#include "simulator/trial/probes/retriable_failures.h"
 #include "simulator/trial/sim_setup.h"
+#include "workloads/probes/kinds.h"
+#include "workloads/probes/retriable_failures.h"
 
 namespace ordeal::sim {
 namespace {
@@ -21,10 +21,11 @@ TrialResult run_probes(const nlohmann::json& probes, const std::string& fault, c
 }
 
 TEST_CASE("every probe runs through a power failure of a correct cluster, and repeats exactly") {
-  const TrialResult result = run_probes(kProbeKinds, "do: node.power_cut, on: all");
+  const TrialResult result = run_probes(probes::kProbeKinds, "do: node.power_cut, on: all");
   CHECK_MESSAGE(result.outcome() == checker::Outcome::pass, result.sentence());
-  for (const std::string_view kind : kProbeKinds) CHECK_MESSAGE(result.probe_bursts.at(std::string(kind)) > 5, kind);
-  CHECK(run_probes(kProbeKinds, "do: node.power_cut, on: all").digest == result.digest);
+  for (const std::string_view kind : probes::kProbeKinds)
+    CHECK_MESSAGE(result.probe_bursts.at(std::string(kind)) > 5, kind);
+  CHECK(run_probes(probes::kProbeKinds, "do: node.power_cut, on: all").digest == result.digest);
 }
 
 TEST_CASE("a probe finds a bug that the workload does not reach") {
@@ -40,7 +41,7 @@ TEST_CASE("a probe whose model does not hold under the faults is not reported as
 TEST_CASE("a retriable failure lasts only if it repeats on a healthy cluster without a success in between") {
   const auto site = std::source_location::current();
   const auto other = std::source_location::current();
-  RetriableFailures failures;
+  probes::RetriableFailures failures;
   Instant now{};
   const auto fail_four_times = [&](Duration gap) {
     for (int i = 0; i < 4; ++i) failures.note_failure(site, "it timed out", now += gap);

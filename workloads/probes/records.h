@@ -8,9 +8,9 @@
 #include "broker/wire/messages/fetch.h"
 #include "broker/wire/messages/offsets.h"
 #include "broker/wire/record_batch.h"
-#include "simulator/trial/probes/probe_client.h"
+#include "workloads/probes/probe_client.h"
 
-namespace ordeal::sim {
+namespace ordeal::probes {
 
 struct ProbeRecord {
   Offset offset = kNoOffset;
@@ -58,4 +58,4 @@ class ProbeLog {
   TopicPartition at_;
 };
 
-}  // namespace ordeal::sim
+}  // namespace ordeal::probes

@@ -1,19 +1,19 @@
-// Runs the models of one part of the protocol (model.h) beside the workload of a simulation.
+// Runs the models of one part of the protocol (model.h) beside the workload of a simulation or a trial.
 #pragma once
 
 #include <optional>
 #include <string_view>
 
-#include "simulator/trial/probes/model.h"
+#include "workloads/probes/model.h"
 
-namespace ordeal::sim {
+namespace ordeal::probes {
 
 class Probe {
  public:
   // `kind` is one of kProbeKinds.
-  Probe(SimCluster& cluster, std::string kind, int transaction_version);
+  Probe(ProbeClient client, std::string kind, int transaction_version);
 
-  void start();
+  void start();  // also after a violation, with a new model
   void stop_reconfiguring() { is_reconfiguring_ = false; }
   void stop() { is_running_ = false; }
 
@@ -21,20 +21,24 @@ class Probe {
   [[nodiscard]] RetriableFailures& failures() { return client_.failures(); }
   [[nodiscard]] std::uint64_t bursts() const { return bursts_; }                          // that were completed
   [[nodiscard]] const std::optional<Violation>& violation() const { return violation_; }  // it stops at the first
+  [[nodiscard]] const std::deque<std::string>& steps() const { return client_.steps(); }
 
  private:
   env::Task<> run();
   env::Task<> run(Model* model);
   env::Task<> observe(Model* model);
+  env::Task<> require_same_leaders(const Model* model);
+  env::Task<bool> was_view_current(const Model* model);
 
   ProbeClient client_;
   std::string kind_;
   int transaction_version_;
   std::set<std::string> transactional_ids_;
   std::optional<Violation> violation_;
+  int models_ = 0;
   std::uint64_t bursts_ = 0;
   bool is_reconfiguring_ = true;
   bool is_running_ = true;
 };
 
-}  // namespace ordeal::sim
+}  // namespace ordeal::probes

@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
-#include "simulator/trial/probes/probe_client.h"
+#include "workloads/probes/probe_client.h"
 
-namespace ordeal::sim {
+namespace ordeal::probes {
 
 struct ModelOptions {
   ProbeClient* client = nullptr;
@@ -49,4 +49,4 @@ std::unique_ptr<Model> make_admin_model(const ModelOptions& options);
 std::unique_ptr<Model> make_offset_expiry_model(const ModelOptions& options);
 std::unique_ptr<Model> make_table_model(const ModelOptions& options);
 
-}  // namespace ordeal::sim
+}  // namespace ordeal::probes

@@ -1,23 +1,31 @@
-// The connection of a probe to a simulated cluster. It looks into the simulation only to find each partition's current
-// leader, so that no response comes from a deposed one. Everything that a model checks comes from responses.
+// The connections of a probe. It sends each request to the current leader of a partition.
 #pragma once
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 
+#include "broker/base/config.h"
 #include "broker/channel/kafka_channel.h"
 #include "broker/wire/error_codes.h"
-#include "simulator/trial/probes/retriable_failures.h"
-#include "simulator/trial/sim_cluster.h"
+#include "workloads/probes/cluster_view.h"
+#include "workloads/probes/retriable_failures.h"
 
-namespace ordeal::sim {
+namespace ordeal::probes {
 
 using wire::ErrorCode;
 
-// Thrown when the outcome of a request is unknown, or when it took so long that a broker's timer may have fired.
-struct Inconclusive {};
+struct Violation {
+  std::string invariant;
+  std::string text;
+  Instant at{};
+};
 
 // Brokers' clocks drift. A timer has surely not fired before the first of these, and surely after the second.
 constexpr Duration earliest(Duration timeout) { return timeout * 7 / 10; }
@@ -36,8 +44,12 @@ class ProbeClient {
     std::int16_t version = 0;
   };
 
-  ProbeClient(SimCluster& cluster, int host);
+  ProbeClient(env::Env& env, std::unique_ptr<ClusterView> view, BrokerConfig config, bool is_ordeal)
+      : env_(&env), view_(std::move(view)), config_(std::move(config)), is_ordeal_(is_ordeal) {}
 
+  // Ordeal's broker does some things at once that Apache Kafka may do later or not at all.
+  [[nodiscard]] bool is_ordeal() const { return is_ordeal_; }
+  [[nodiscard]] ClusterView& view() const { return *view_; }
   [[nodiscard]] env::Env& env() const { return *env_; }
   [[nodiscard]] Random& random() const { return env_->random; }
   [[nodiscard]] Instant now() const { return env_->scheduler.now(); }
@@ -63,17 +75,27 @@ class ProbeClient {
   // For a condition that only a fault can make false. That is inconclusive.
   void expect_unless_faulty(bool condition, const std::string& failure, Site site = Site::current());
   [[nodiscard]] RetriableFailures& failures() { return failures_; }
+  [[nodiscard]] const std::deque<std::string>& steps() const { return steps_; }  // the latest checked responses
 
   // A response that arrives after `valid_until()` is inconclusive.
   void limit(Duration timeout, std::function<Instant()> valid_until);
-  void disconnect() { links_.clear(); }
+  void end_model() {
+    links_.clear();
+    located_.clear();
+  }
 
   // Requests for the partition go to its current leader from now on, and are inconclusive if that changes. Returns true
   // if the leader epoch is not the one of the previous call.
   bool locate(const TopicPartition& at);
   [[nodiscard]] LeaderEpoch leader_epoch(const TopicPartition& at) const { return leaders_.at(at).epoch; }
-  [[nodiscard]] meta::ImagePtr image_at(const TopicPartition& at) const;  // the metadata of its leader
-  [[nodiscard]] bool has_in_sync_follower(const TopicPartition& at) const { return cluster_->isr(at).size() > 1; }
+  [[nodiscard]] Leaders located(const std::vector<TopicPartition>& partitions) const;
+  // The metadata of the partition's leader.
+  [[nodiscard]] std::optional<TopicView> topic_at(const TopicPartition& at, const std::string& name) const;
+  [[nodiscard]] Uuid topic_id_at(const TopicPartition& at, const std::string& name) const;
+  [[nodiscard]] std::string assigned_topic_at(const TopicPartition& at, Uuid id) const;
+  // With kNoNode, the newest metadata. It is inconclusive if that lacks the topic.
+  [[nodiscard]] TopicView existing_topic(const std::string& name, NodeId broker = kNoNode) const;
+  [[nodiscard]] PartitionView existing_partition(const TopicPartition& at, NodeId broker = kNoNode) const;
   [[nodiscard]] std::uint64_t connection_to(const TopicPartition& at) const;  // changes when lane 0 reconnects
 
   // Each lane is a connection of its own, on which responses arrive in order.
@@ -88,7 +110,7 @@ class ProbeClient {
         co_await pending.channel->template finish<Request>(pending.ticket, pending.version, now() + timeout_);
     if (!response) pending.channel->close();
     expect_unless_faulty(response.has_value(), std::string(Request::kName) + " got no response");
-    if (now() > valid_until_() || leader_of(pending.at) != leaders_.at(pending.at)) throw Inconclusive{};
+    if (now() > valid_until_() || view_->leader_of(pending.at) != leaders_.at(pending.at)) throw Inconclusive{};
     co_return std::move(*response);
   }
   template <class Request>
@@ -100,38 +122,36 @@ class ProbeClient {
   // Sends a request to any broker, and ignores the outcome.
   template <class Request>
   env::Task<> administer(Request request, std::int16_t version) {
-    const std::vector<NodeId> nodes = cluster_->world().nodes();
+    const std::vector<NodeId> nodes = view_->nodes();
     const Instant deadline = now() + kAdminTimeout;
     const auto channel = co_await open(pick(nodes), deadline);
     if (channel) (void)co_await channel->call(std::move(request), version, deadline);
+    co_await view_->refresh();
   }
-  [[nodiscard]] meta::ImagePtr newest_image() const;
 
  private:
   static constexpr Duration kAdminTimeout = 500ms;
-  struct Leader {
-    NodeId node = kNoNode;
-    LeaderEpoch epoch = kNoEpoch;
-    bool operator==(const Leader&) const = default;
-  };
   struct Link {
     std::shared_ptr<channel::KafkaChannel> channel;
     std::uint64_t number = 0;
   };
 
-  [[nodiscard]] Leader leader_of(const TopicPartition& at) const;
+  void note(std::string step);
   env::Task<std::shared_ptr<channel::KafkaChannel>> open(NodeId node, Instant deadline);  // null if that fails
   env::Task<std::shared_ptr<channel::KafkaChannel>> connect(NodeId node, int lane);
 
-  SimCluster* cluster_;
   env::Env* env_;
+  std::unique_ptr<ClusterView> view_;
   BrokerConfig config_;
+  bool is_ordeal_;
+  std::deque<std::string> steps_;
   Duration timeout_{};
   std::function<Instant()> valid_until_;
-  std::map<TopicPartition, Leader> leaders_;
+  Leaders leaders_;
+  std::set<TopicPartition> located_;  // by the current model
   std::map<std::pair<NodeId, int>, Link> links_;
   std::uint64_t connections_ = 0;
   RetriableFailures failures_;
 };
 
-}  // namespace ordeal::sim
+}  // namespace ordeal::probes

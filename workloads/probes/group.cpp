@@ -1,11 +1,10 @@
-#include "simulator/trial/probes/group.h"
+#include "workloads/probes/group.h"
 
-#include "broker/coord/placement.h"
 #include "broker/wire/messages/group_admin.h"
 #include "broker/wire/messages/group_offsets.h"
-#include "simulator/trial/probes/admin.h"
+#include "workloads/probes/admin.h"
 
-namespace ordeal::sim {
+namespace ordeal::probes {
 namespace {
 
 constexpr const char* kCommittedOffsets = "CommittedOffsets";
@@ -13,19 +12,18 @@ constexpr const char* kCommittedOffsets = "CommittedOffsets";
 }  // namespace
 
 env::Task<> ProbeGroup::find_coordinator() {
-  coordinator_ = co_await sim::find_coordinator(client_, coord::kOffsetsTopic, group_);
+  coordinator_ = co_await probes::find_coordinator(client_, kOffsetsTopic, group_);
 }
 
 env::Task<ErrorCode> ProbeGroup::commit(Committer committer, TopicPartition at) {
   const Offset offset = next_offset();
-  const meta::TopicPtr topic = client_->image_at(coordinator_)->topic(at.topic);
-  if (!topic) throw Inconclusive{};
+  const Uuid topic_id = client_->topic_id_at(coordinator_, at.topic);
   wire::OffsetCommitRequest request{group_, committer.generation, committer.member_id, committer.instance_id};
-  request.topics.push_back({at.topic, topic->id, {{at.partition, offset}}});
+  request.topics.push_back({at.topic, topic_id, {{at.partition, offset}}});
   const std::int16_t version = client_->version(9, 10);
   const auto response = co_await client_->call(coordinator_, std::move(request), version);
   const auto& result = response.topics.at(0);
-  require((version < 10 ? result.name == at.topic : result.topic_id == topic->id) &&
+  require((version < 10 ? result.name == at.topic : result.topic_id == topic_id) &&
               result.partitions.at(0).partition_index == at.partition,
           kCommittedOffsets, "the response to an OffsetCommit does not name " + at.to_string());
   const ErrorCode error = result.partitions.at(0).error_code;
@@ -97,4 +95,4 @@ env::Task<> ProbeGroup::compare() {
     require(false, kCommittedOffsets, fmt::format("the committed offset {} of {} is gone", offset, at.to_string()));
 }
 
-}  // namespace ordeal::sim
+}  // namespace ordeal::probes

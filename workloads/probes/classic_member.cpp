@@ -1,9 +1,9 @@
-#include "simulator/trial/probes/classic_member.h"
+#include "workloads/probes/classic_member.h"
 
 #include "broker/wire/consumer_protocol.h"
 #include "broker/wire/messages/groups.h"
 
-namespace ordeal::sim {
+namespace ordeal::probes {
 
 env::Task<wire::ConsumerGroupHeartbeatResponse> send_as_classic(ProbeClient* client, TopicPartition coordinator,
                                                                 wire::ConsumerGroupHeartbeatRequest request,
@@ -13,11 +13,10 @@ env::Task<wire::ConsumerGroupHeartbeatResponse> send_as_classic(ProbeClient* cli
     const wire::LeaveGroupRequest leave{request.group_id, request.member_id};
     co_return Response{.error_code = (co_await client->call(coordinator, leave, 2)).error_code};
   }
-  const meta::ImagePtr image = client->image_at(coordinator);
   wire::Subscription subscription{request.subscribed_topic_names.value_or(std::vector<std::string>{})};
   for (const auto& topic : request.topic_partitions.value_or(std::vector<wire::PartitionsOfTopic>{}))
     for (const PartitionId partition : topic.partitions)
-      subscription.owned.push_back({image->topic(topic.topic_id)->name, partition});
+      subscription.owned.push_back({client->assigned_topic_at(coordinator, topic.topic_id), partition});
   wire::JoinGroupRequest join{
       request.group_id, static_cast<std::int32_t>(session / 1ms), request.rebalance_timeout_ms, request.member_id, {},
       "consumer"};
@@ -33,7 +32,7 @@ env::Task<wire::ConsumerGroupHeartbeatResponse> send_as_classic(ProbeClient* cli
   Response response{.error_code = synced.error_code, .member_epoch = joined.generation_id};
   auto& topics = response.assignment.emplace().topic_partitions;
   for (const TopicPartition& at : assignment->partitions) {
-    const meta::TopicPtr topic = client->image_at(coordinator)->topic(at.topic);
+    const auto topic = client->topic_at(coordinator, at.topic);
     topics.push_back({topic ? topic->id : Uuid(), {at.partition}});
   }
   co_return response;
@@ -45,4 +44,4 @@ env::Task<ErrorCode> classic_heartbeat(ProbeClient* client, TopicPartition coord
   co_return (co_await client->call(coordinator, request, client->version(0, 4))).error_code;
 }
 
-}  // namespace ordeal::sim
+}  // namespace ordeal::probes

@@ -6,11 +6,13 @@
 
 #include "broker/base/config.h"
 
-namespace ordeal::sim {
+namespace ordeal::probes {
 
 inline constexpr auto kProbeKinds =
     std::to_array<std::string_view>({"classic-group", "consumer-group", "share-group", "share-partition", "log",
                                      "transactions", "admin", "offset-expiry", "table"});
+
+int index_of(std::string_view kind);
 
 // Whether these broker settings allow the loss of acknowledged records, which no model can predict.
 bool may_lose_records(const ConfigMap& settings);
@@ -18,4 +20,4 @@ bool may_lose_records(const ConfigMap& settings);
 // Timeouts that pass within a simulation. A scenario's own settings take precedence.
 ConfigMap probe_settings();
 
-}  // namespace ordeal::sim
+}  // namespace ordeal::probes

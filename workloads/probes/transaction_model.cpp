@@ -1,17 +1,16 @@
 // Transactions over two partitions and a group's offsets: atomicity, retries, timeouts and the fencing of zombies.
 #include <algorithm>
 
-#include "broker/coord/placement.h"
 #include "broker/wire/messages/producer_id.h"
 #include "broker/wire/messages/transactions.h"
 #include "broker/wire/messages/txn_admin.h"
 #include "broker/wire/messages/txn_markers.h"
-#include "simulator/trial/probes/admin.h"
-#include "simulator/trial/probes/group.h"
-#include "simulator/trial/probes/model.h"
-#include "simulator/trial/probes/records.h"
+#include "workloads/probes/admin.h"
+#include "workloads/probes/group.h"
+#include "workloads/probes/model.h"
+#include "workloads/probes/records.h"
 
-namespace ordeal::sim {
+namespace ordeal::probes {
 namespace {
 
 constexpr const char* kTxnResponses = "TxnResponses";
@@ -34,21 +33,21 @@ class TransactionModel final : public Model {
 
   env::Task<> begin() override {
     ConfigMap configs{{"segment.bytes", "1024"}};
-    if (client_->one_in(2))
+    if (client_->one_in(2) && client_->is_ordeal())  // Kafka removes markers that an absent replica has not seen
       configs.insert(
           {{"cleanup.policy", "compact"}, {"min.cleanable.dirty.ratio", "0.01"}, {"delete.retention.ms", "1500"}});
     co_await ensure_topic(client_, kTransactionalTopic, 2, 3, configs);
     co_await offsets_.find_coordinator();
     while (!ids_->empty()) {  // aborts what earlier models have left open
       Producer earlier{.id = *ids_->begin()};
-      earlier.coordinator = co_await find_coordinator(client_, coord::kTransactionTopic, earlier.id);
+      earlier.coordinator = co_await find_coordinator(client_, kTransactionTopic, earlier.id);
       co_await request_epoch(&earlier, {});
       ids_->erase(earlier.id);
     }
     for (PartitionId number = 0; Producer & producer : producers_) {
       producer.id = fmt::format("{}-{}", name_, number);
       producer.input = {kTransactionalTopic, number++};
-      producer.coordinator = co_await find_coordinator(client_, coord::kTransactionTopic, producer.id);
+      producer.coordinator = co_await find_coordinator(client_, kTransactionTopic, producer.id);
       ids_->insert(producer.id);
       co_await restart(&producer);
     }
@@ -196,9 +195,8 @@ class TransactionModel final : public Model {
   void skip_if_coordinator_is_stale(const Producer& producer, Identity identity, const TopicPartition& at) const {
     if (is_v2_ && identity != producer.identity) return;
     const TopicPartition& coordinator = producer.coordinator;
-    const meta::ImagePtr image = client_->image_at(at);
-    const meta::PartitionImage* known = image->partition(coordinator.topic, coordinator.partition);
-    if (known == nullptr || known->leader_epoch != client_->leader_epoch(coordinator)) throw Inconclusive{};
+    const Leader known = client_->existing_partition(coordinator, client_->view().leader_of(at).node).leader;
+    if (known.epoch != client_->leader_epoch(coordinator)) throw Inconclusive{};
   }
 
   env::Task<ErrorCode> produce(Producer* producer, Identity identity, Log* log) {
@@ -456,4 +454,4 @@ std::unique_ptr<Model> make_transaction_model(const ModelOptions& options) {
   return std::make_unique<TransactionModel>(options);
 }
 
-}  // namespace ordeal::sim
+}  // namespace ordeal::probes

@@ -5,9 +5,9 @@
 #include <optional>
 #include <string>
 
-#include "simulator/trial/probes/probe_client.h"
+#include "workloads/probes/probe_client.h"
 
-namespace ordeal::sim {
+namespace ordeal::probes {
 
 struct Committer {  // by default, a client that is no member
   std::string member_id;
@@ -42,4 +42,4 @@ class ProbeGroup {
   Offset last_offset_ = 0;
 };
 
-}  // namespace ordeal::sim
+}  // namespace ordeal::probes

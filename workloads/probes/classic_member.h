@@ -3,9 +3,9 @@
 #pragma once
 
 #include "broker/wire/messages/consumer_groups.h"
-#include "simulator/trial/probes/probe_client.h"
+#include "workloads/probes/probe_client.h"
 
-namespace ordeal::sim {
+namespace ordeal::probes {
 
 // Translates a full heartbeat, or a departure, into the classic protocol.
 env::Task<wire::ConsumerGroupHeartbeatResponse> send_as_classic(ProbeClient* client, TopicPartition coordinator,
@@ -14,4 +14,4 @@ env::Task<wire::ConsumerGroupHeartbeatResponse> send_as_classic(ProbeClient* cli
 env::Task<ErrorCode> classic_heartbeat(ProbeClient* client, TopicPartition coordinator, std::string group,
                                        std::string member_id, std::int32_t generation);
 
-}  // namespace ordeal::sim
+}  // namespace ordeal::probes

@@ -1,10 +1,10 @@
-#include "simulator/trial/probes/retriable_failures.h"
+#include "workloads/probes/retriable_failures.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 
-namespace ordeal::sim {
+namespace ordeal::probes {
 
 void RetriableFailures::note_success(const std::source_location& site) { kind_at(site) = {.has_succeeded = true}; }
 
@@ -24,6 +24,13 @@ bool RetriableFailures::has_suspect() const {
   });
 }
 
+bool RetriableFailures::has_strong_suspect() const {
+  return std::ranges::any_of(kinds_, [](const auto& entry) {
+    const Kind& kind = entry.second;
+    return kind.failures_when_healthy > 1 || (kind.failures > 2 && !kind.has_succeeded);
+  });
+}
+
 std::optional<std::string> RetriableFailures::lasting() const {
   constexpr int kFailuresMin = 4;
   constexpr Duration kSpanMin = 10s;
@@ -35,4 +42,4 @@ std::optional<std::string> RetriableFailures::lasting() const {
   return std::nullopt;
 }
 
-}  // namespace ordeal::sim
+}  // namespace ordeal::probes

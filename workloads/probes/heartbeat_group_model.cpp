@@ -6,12 +6,12 @@
 
 #include "broker/base/config_groups.h"
 #include "broker/wire/messages/share_groups.h"
-#include "simulator/trial/probes/admin.h"
-#include "simulator/trial/probes/classic_member.h"
-#include "simulator/trial/probes/group.h"
-#include "simulator/trial/probes/model.h"
+#include "workloads/probes/admin.h"
+#include "workloads/probes/classic_member.h"
+#include "workloads/probes/group.h"
+#include "workloads/probes/model.h"
 
-namespace ordeal::sim {
+namespace ordeal::probes {
 namespace {
 
 constexpr const char* kMembership = "Membership";
@@ -36,6 +36,7 @@ class HeartbeatGroupModel final : public Model {
   }
 
   env::Task<> begin() override {
+    std::ignore = client_->view().topic(kNoNode, kGroupTopics[2]);  // so that the view follows it
     co_await ensure_topic(client_, kGroupTopics[0], 2, 1);
     co_await ensure_topic(client_, kGroupTopics[1], 2, 1);
     co_await offsets_.find_coordinator();
@@ -56,7 +57,8 @@ class HeartbeatGroupModel final : public Model {
     observed_at_ = client_->now();
     // A refused write delays a removal by a second, and a coordinator without followers cannot write.
     for (Member& member : members_) {
-      if (member.state != State::active && gap < 700ms && client_->has_in_sync_follower(offsets_.coordinator()))
+      if (member.state != State::active && gap < 700ms &&
+          client_->existing_partition(offsets_.coordinator()).in_sync > 1)
         member.silence += gap;
       require(member.silence < latest(config_.session_timeout) + 4s, kMembership,
               member.id + " was not removed after its session timeout");
@@ -70,7 +72,7 @@ class HeartbeatGroupModel final : public Model {
     if (choice < 5 || active().empty()) co_return co_await (client_->one_in(8) ? administer() : add_member());
     Member* member = &client_->pick(active());
     if (choice < 9) co_return co_await leave(member);
-    if (choice < 11) co_return co_await join(member);
+    if (choice < 11 && may_repeat_join(*member)) co_return co_await join(member);
     if (choice < 15) co_return co_await resubscribe(member);
     if (choice < 19) co_return co_await heartbeat(member, {.loses_response = true, .revokes = true});
     if (choice < 25) co_return co_await act_as_zombie(member);
@@ -146,7 +148,8 @@ class HeartbeatGroupModel final : public Model {
     for (const char* topic : kGroupTopics)
       if (!client_->one_in(4)) member->topics.emplace_back(topic);
     if (member->topics.empty()) member->topics.emplace_back(kGroupTopics[0]);
-    member->uses_pattern = !kShared && !member->is_classic && client_->one_in(3);
+    // Kafka resolves patterns in the background, up to ten seconds later.
+    member->uses_pattern = !kShared && !member->is_classic && client_->one_in(3) && client_->is_ordeal();
   }
 
   void forget(const Member* member) {
@@ -155,12 +158,10 @@ class HeartbeatGroupModel final : public Model {
   }
 
   [[nodiscard]] Partitions by_name(const auto& topics) const {
-    const meta::ImagePtr image = client_->image_at(offsets_.coordinator());
     Partitions partitions;
     for (const auto& topic : topics) {
-      require(image->topic(topic.topic_id) != nullptr, kAssignment, "an assignment has an unknown topic");
-      for (const PartitionId partition : topic.partitions)
-        partitions.insert({image->topic(topic.topic_id)->name, partition});
+      const std::string name = client_->assigned_topic_at(offsets_.coordinator(), topic.topic_id);
+      for (const PartitionId partition : topic.partitions) partitions.insert({name, partition});
     }
     return partitions;
   }
@@ -178,7 +179,7 @@ class HeartbeatGroupModel final : public Model {
       if (!is_full && !reports_owned) return request;
       auto& topics = request.topic_partitions.emplace();
       for (const auto& [at, epoch] : member.owned) {
-        const Uuid id = client_->image_at(offsets_.coordinator())->topic(at.topic)->id;
+        const Uuid id = client_->topic_id_at(offsets_.coordinator(), at.topic);
         if (topics.empty() || topics.back().topic_id != id) topics.emplace_back(id);
         topics.back().partitions.push_back(at.partition);
       }
@@ -247,12 +248,15 @@ class HeartbeatGroupModel final : public Model {
     }
   }
 
+  // Kafka returns UNRELEASED_INSTANCE_ID even to the member that has the instance id.
+  [[nodiscard]] bool may_repeat_join(const Member& member) const { return !member.instance_id || client_->is_ordeal(); }
+
   // Also for a member that was fenced, which gives up its partitions first.
   env::Task<> join(Member* member) {
     member->epoch = wire::kJoinEpoch;
     member->past_epochs.clear();
     member->owned.clear();
-    const Habit habit{.is_full = true, .loses_response = client_->one_in(4)};
+    const Habit habit{.is_full = true, .loses_response = client_->one_in(4) && may_repeat_join(*member)};
     co_await heartbeat(member, habit);
   }
 
@@ -377,6 +381,7 @@ class HeartbeatGroupModel final : public Model {
     if (!member->past_epochs.empty() && client_->one_in(2)) {
       committer.generation = client_->pick(member->past_epochs);
       is_allowed = member->owned.contains(at) && member->owned.at(at) <= committer.generation;
+      if (is_allowed && !client_->is_ordeal()) co_return;  // no API version shows whether a broker has that KIP
     } else if (client_->one_in(5)) {
       committer = client_->one_in(2) ? Committer{} : Committer{member->id, member->instance_id, member->epoch + 1};
       is_allowed = false;
@@ -395,7 +400,7 @@ class HeartbeatGroupModel final : public Model {
     if (choice == 0) {
       co_await ensure_topic(client_, kGroupTopics[2], 1, 1);
     } else if (choice < 3) {
-      const meta::TopicPtr topic = client_->newest_image()->topic(at.topic);
+      const auto topic = client_->view().topic(kNoNode, at.topic);
       if (topic && topic->partitions.size() < kGroupPartitionsMax) co_await add_partition(client_, at.topic);
     } else if (choice == 3 && is_all_known() && !kShared) {
       co_await offsets_.delete_offset(
@@ -438,8 +443,7 @@ class HeartbeatGroupModel final : public Model {
   [[nodiscard]] std::map<std::string, std::size_t> topic_sizes() const {
     std::map<std::string, std::size_t> sizes;
     for (const char* name : kGroupTopics)
-      if (const meta::TopicPtr topic = client_->image_at(offsets_.coordinator())->topic(name))
-        sizes[name] = topic->partitions.size();
+      if (const auto topic = client_->topic_at(offsets_.coordinator(), name)) sizes[name] = topic->partitions.size();
     return sizes;
   }
 
@@ -460,6 +464,7 @@ class HeartbeatGroupModel final : public Model {
                 "the group does not settle on an assignment");
       if (!is_current) co_await client_->sleep(kPause);
     }
+    if (kShared && !client_->is_ordeal()) co_return;  // Kafka first initializes the partitions, in the background
     for (const auto& [topic, size] : sizes) check_topic(topic, size);
     check_balance(sizes);
   }
@@ -511,4 +516,4 @@ std::unique_ptr<Model> make_share_group_model(const ModelOptions& options) {
   return std::make_unique<HeartbeatGroupModel<true>>(options);
 }
 
-}  // namespace ordeal::sim
+}  // namespace ordeal::probes

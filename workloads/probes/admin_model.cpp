@@ -6,10 +6,10 @@
 #include "broker/wire/messages/partitions.h"
 #include "broker/wire/messages/reassignments.h"
 #include "broker/wire/messages/topics.h"
-#include "simulator/trial/probes/admin.h"
-#include "simulator/trial/probes/model.h"
+#include "workloads/probes/admin.h"
+#include "workloads/probes/model.h"
 
-namespace ordeal::sim {
+namespace ordeal::probes {
 namespace {
 
 constexpr const char* kAdminValidation = "AdminValidation";
@@ -18,6 +18,7 @@ constexpr const char* kAbsentTopic = "probe-absent";
 constexpr const char* kUnsetKey = "file.delete.delay.ms";
 constexpr std::int32_t kAdminPartitions = 2;
 constexpr std::int32_t kForwardTimeoutMs = 3000;
+constexpr std::int8_t kSetForTopic = 1;
 constexpr NodeId kAbsentBroker = 99;
 
 template <class Entry>
@@ -35,13 +36,15 @@ class AdminModel final : public Model {
 
   env::Task<> observe() override {
     client_->locate(at_);
-    const meta::ImagePtr image = client_->image_at(at_);
-    const meta::TopicPtr topic = image->topic(kAdminTopic);
-    require(!image->topic(kAbsentTopic) && std::ssize(topic->partitions) == kAdminPartitions &&
-                topic->config(kUnsetKey) == nullptr,
-            kAdminValidation, "a request that was refused or only validated has changed the metadata");
-    broker_ = topic->partition(0)->leader;
-    co_return;
+    broker_ = client_->view().leader_of(at_).node;
+    const wire::DescribeConfigsRequest request{{{kTopicResource, kAdminTopic, std::vector<std::string>{kUnsetKey}}}};
+    const auto described = (co_await client_->call(at_, request, 4)).results.at(0);
+    client_->expect_success(described.error_code, kAdminValidation, "DescribeConfigs");
+    require(
+        !client_->topic_at(at_, kAbsentTopic) &&
+            std::ssize(client_->existing_topic(kAdminTopic, broker_).partitions) == kAdminPartitions &&
+            std::ranges::none_of(described.configs, [](const auto& one) { return one.config_source == kSetForTopic; }),
+        kAdminValidation, "a request that was refused or only validated has changed the metadata");
   }
 
   env::Task<> step() override {
@@ -118,7 +121,7 @@ class AdminModel final : public Model {
         {"an element of a list", {{"cleanup.policy", kAppend, "compact"}}, none},
         {"an element of a number", {{kUnsetKey, kAppend, "1"}}, invalid_config}};
     const Case chosen = client_->pick(cases);
-    const wire::IncrementalAlterConfigsRequest request{{{meta::kTopicResource, kAdminTopic, chosen.entry}},
+    const wire::IncrementalAlterConfigsRequest request{{{kTopicResource, kAdminTopic, chosen.entry}},
                                                        chosen.expected == none};
     const auto response = co_await client_->call(at_, request, client_->version(0, 1));
     client_->expect(response.responses.at(0).error_code, {chosen.expected}, kAdminValidation,
@@ -157,4 +160,4 @@ class AdminModel final : public Model {
 
 std::unique_ptr<Model> make_admin_model(const ModelOptions& options) { return std::make_unique<AdminModel>(options); }
 
-}  // namespace ordeal::sim
+}  // namespace ordeal::probes

@@ -4,11 +4,11 @@
 #include <ranges>
 
 #include "broker/wire/messages/producer_id.h"
-#include "simulator/trial/probes/admin.h"
-#include "simulator/trial/probes/model.h"
-#include "simulator/trial/probes/records.h"
+#include "workloads/probes/admin.h"
+#include "workloads/probes/model.h"
+#include "workloads/probes/records.h"
 
-namespace ordeal::sim {
+namespace ordeal::probes {
 namespace {
 
 constexpr const char* kIdempotence = "Idempotence";
@@ -33,7 +33,7 @@ class LogModel final : public Model {
   }
 
   env::Task<> observe() override {
-    if (client_->locate(log_.at())) start_ = acknowledged_start_;
+    if (client_->locate(log_.at())) note_new_leader();
     const Offset end = (co_await log_.list_offset(wire::kLatestTimestamp)).offset;
     require(end >= this->end(), kLogReads,
             fmt::format("the log ends at {}, but {} was acknowledged", end, this->end() - 1));
@@ -78,6 +78,13 @@ class LogModel final : public Model {
     const Duration expiration = 1ms * client_->config().producer_id_expiration_ms;
     return !producer.batches.empty() && producer.batches.front().offset >= deleted_ &&
            client_->now() < producer.wrote_at + expiration / 10;
+  }
+
+  // Kafka's snapshots have only the last batch of a producer. The situation retried-batches reports that.
+  void note_new_leader() {
+    start_ = acknowledged_start_;
+    for (Producer& producer : producers_)
+      while (!client_->is_ordeal() && producer.batches.size() > 1) producer.batches.pop_front();
   }
 
   std::vector<ProbeRecord> new_records() {
@@ -247,4 +254,4 @@ class LogModel final : public Model {
 
 std::unique_ptr<Model> make_log_model(const ModelOptions& options) { return std::make_unique<LogModel>(options); }
 
-}  // namespace ordeal::sim
+}  // namespace ordeal::probes

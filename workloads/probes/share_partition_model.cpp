@@ -3,14 +3,13 @@
 #include <ranges>
 
 #include "broker/base/config_groups.h"
-#include "broker/coord/placement.h"
 #include "broker/wire/messages/share_offsets.h"
 #include "broker/wire/messages/share_records.h"
-#include "simulator/trial/probes/admin.h"
-#include "simulator/trial/probes/model.h"
-#include "simulator/trial/probes/records.h"
+#include "workloads/probes/admin.h"
+#include "workloads/probes/model.h"
+#include "workloads/probes/records.h"
 
-namespace ordeal::sim {
+namespace ordeal::probes {
 namespace {
 
 constexpr const char* kShareDelivery = "ShareDelivery";
@@ -28,7 +27,7 @@ class SharePartitionModel final : public Model {
   env::Task<> begin() override {
     const ConfigMap configs{{"segment.bytes", "16384"}};  // enough for the largest batch
     co_await ensure_topic(client_, log_.at().topic, 1, 3, configs);
-    coordinator_ = co_await find_coordinator(client_, coord::kOffsetsTopic, group_);
+    coordinator_ = co_await find_coordinator(client_, kOffsetsTopic, group_);
     client_->locate(log_.at());
     co_await write();
     auto& [first, record] = *records_.begin();
@@ -55,7 +54,9 @@ class SharePartitionModel final : public Model {
     client_->expect_success(described.topics[0].partitions.at(0).error_code, kShareAcknowledgement,
                             "DescribeShareGroupOffsets");
     const Offset start = described.topics[0].partitions[0].start_offset;
-    const Offset lowest = first_where([](const Record& record) { return !record.is_settled; });
+    // Kafka persists a new start offset only with its next write.
+    const Offset lowest = client_->is_ordeal() ? first_where([](const Record& record) { return !record.is_settled; })
+                                               : records_.begin()->first + 1;
     const Offset highest = first_where([this](const Record& record) { return is_surely_unsettled(record); });
     require(lowest <= start && start <= highest, kShareAcknowledgement,
             fmt::format("the persisted start offset is {} instead of {} to {}", start, lowest, highest));
@@ -235,8 +236,11 @@ class SharePartitionModel final : public Model {
     require(!is_exact || count <= max_records, kShareDelivery,
             fmt::format("{} records exceed the limit of {}", count, max_records));
     const Offset available = first_where(is_available);
-    require(count > 0 ? available > result.acquired_records.back().last_offset : !(is_due && is_loaded_),
-            kShareDelivery, fmt::format("offset {} is available, but was not delivered", available));
+    const bool is_in_order =
+        count > 0 ? available > result.acquired_records.back().last_offset : !(is_due && is_loaded_);
+    // Kafka passes over a record while it persists its state.
+    require(is_in_order || !client_->is_ordeal(), kShareDelivery,
+            fmt::format("offset {} is available, but was not delivered", available));
     is_loaded_ |= count > 0;
   }
 
@@ -316,4 +320,4 @@ std::unique_ptr<Model> make_share_partition_model(const ModelOptions& options) {
   return std::make_unique<SharePartitionModel>(options);
 }
 
-}  // namespace ordeal::sim
+}  // namespace ordeal::probes

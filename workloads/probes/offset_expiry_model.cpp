@@ -5,16 +5,15 @@
 
 #include "broker/base/check.h"
 #include "broker/base/config_groups.h"
-#include "broker/coord/placement.h"
 #include "broker/wire/consumer_protocol.h"
 #include "broker/wire/messages/consumer_groups.h"
 #include "broker/wire/messages/group_offsets.h"
 #include "broker/wire/messages/groups.h"
-#include "simulator/trial/probes/admin.h"
-#include "simulator/trial/probes/classic_member.h"
-#include "simulator/trial/probes/model.h"
+#include "workloads/probes/admin.h"
+#include "workloads/probes/classic_member.h"
+#include "workloads/probes/model.h"
 
-namespace ordeal::sim {
+namespace ordeal::probes {
 namespace {
 
 constexpr const char* kOffsetExpiry = "OffsetExpiry";
@@ -30,7 +29,7 @@ class OffsetExpiryModel final : public Model {
   env::Task<> begin() override {
     for (const char* topic : {kSubscribedTopic, kUnsubscribedTopic})
       co_await ensure_topic(client_, topic, kExpiryPartitions, 1);
-    coordinator_ = co_await find_coordinator(client_, coord::kOffsetsTopic, group_);
+    coordinator_ = co_await find_coordinator(client_, kOffsetsTopic, group_);
   }
 
   env::Task<> observe() override {
@@ -218,4 +217,4 @@ std::unique_ptr<Model> make_offset_expiry_model(const ModelOptions& options) {
   return std::make_unique<OffsetExpiryModel>(options);
 }
 
-}  // namespace ordeal::sim
+}  // namespace ordeal::probes

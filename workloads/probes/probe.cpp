@@ -1,15 +1,14 @@
-#include "simulator/trial/probes/probe.h"
+#include "workloads/probes/probe.h"
 
 #include <algorithm>
 
 #include "broker/base/check.h"
-#include "simulator/trial/probes/admin.h"
-#include "simulator/trial/probes/kinds.h"
+#include "workloads/probes/admin.h"
+#include "workloads/probes/kinds.h"
 
-namespace ordeal::sim {
+namespace ordeal::probes {
 namespace {
 
-constexpr int kFirstProbeHost = 80;
 constexpr int kBurstsPerModel = 50;
 constexpr Duration kObserveTimeout = 1s;  // short, so that a new leader is found soon
 constexpr Duration kStepTimeout = 6s;     // a write waits until a failed follower has left the ISR
@@ -21,13 +20,13 @@ constexpr std::array kFactories{
     make_table_model};
 static_assert(kFactories.size() == kProbeKinds.size());
 
+}  // namespace
+
 int index_of(std::string_view kind) {
   const auto* const found = std::ranges::find(kProbeKinds, kind);
   ORDEAL_CHECK(found != kProbeKinds.end(), "there is no probe {}", kind);
   return static_cast<int>(found - kProbeKinds.begin());
 }
-
-}  // namespace
 
 bool may_lose_records(const ConfigMap& settings) {
   const auto differs = [&](const char* key, const char* safe) {
@@ -51,26 +50,39 @@ ConfigMap probe_settings() {
   return settings;
 }
 
-Probe::Probe(SimCluster& cluster, std::string kind, int transaction_version)
-    : client_(cluster, kFirstProbeHost + index_of(kind)),
-      kind_(std::move(kind)),
-      transaction_version_(transaction_version) {}
+Probe::Probe(ProbeClient client, std::string kind, int transaction_version)
+    : client_(std::move(client)), kind_(std::move(kind)), transaction_version_(transaction_version) {}
 
-void Probe::start() { client_.env().scheduler.spawn(run(), "probe"); }
+void Probe::start() {
+  violation_.reset();
+  is_running_ = true;
+  client_.env().scheduler.spawn(run(), "probe");
+}
 
 env::Task<> Probe::run() {
-  for (int number = 1; is_running_; ++number) {
+  while (is_running_) {
+    const int number = ++models_;
     const ModelOptions options{&client_, number, fmt::format("probe-{}-{}", kind_, number), transaction_version_,
                                &transactional_ids_};
     const std::unique_ptr<Model> model = kFactories.at(static_cast<std::size_t>(index_of(kind_)))(options);
+    std::optional<Violation> found;
     try {
       co_await run(model.get());
     } catch (const Inconclusive&) {  // NOLINT(bugprone-empty-catch): the next model takes over
     } catch (const Violation& violation) {
-      violation_ = {violation.invariant, fmt::format("{}: {}", options.name, violation.text), client_.now()};
-      is_running_ = false;
+      found = violation;
+    } catch (const std::out_of_range&) {
+      found = {"IncompleteResponse", "a response lacks a part that was requested"};
     }
-    client_.disconnect();
+    client_.end_model();
+    if (found) {
+      const Violation violation{found->invariant, fmt::format("{}: {}", options.name, found->text), client_.now()};
+      const bool counts = co_await was_view_current(model.get());
+      if (counts) {
+        violation_ = violation;
+        co_return;
+      }
+    }
     co_await client_.sleep(kRetryAfter);
   }
 }
@@ -78,7 +90,9 @@ env::Task<> Probe::run() {
 env::Task<> Probe::run(Model* model) {
   const auto valid_until = [model] { return model->valid_until(); };
   client_.limit(kObserveTimeout, valid_until);
+  co_await client_.view().refresh();
   co_await model->begin();
+  co_await require_same_leaders(model);
   for (int burst = 0; burst < kBurstsPerModel && is_running_; ++burst) {
     client_.limit(kObserveTimeout, valid_until);
     co_await observe(model);
@@ -86,18 +100,42 @@ env::Task<> Probe::run(Model* model) {
     const Instant until = client_.now() + 100ms;
     for (std::int64_t left = client_.random().between(2, 12); left > 0 && client_.now() < until; --left)
       co_await model->step();
+    co_await require_same_leaders(model);
     ++bursts_;
     if (is_reconfiguring_ && client_.one_in(10)) {
       const std::vector<TopicPartition> partitions = model->partitions();
       co_await reconfigure(&client_, client_.pick(partitions));
     }
-    co_await client_.sleep(1ms * client_.random().between(100, 500));
+    // A simulation has time for a fault between any two bursts, but a trial has only seconds between its faults.
+    const Duration pause = 1ms * client_.random().between(100, 500);
+    co_await client_.sleep(client_.view().is_always_current() ? pause : pause / 3);
+  }
+}
+
+env::Task<> Probe::require_same_leaders(const Model* model) {
+  const bool are_same = co_await client_.view().still_lead(client_.located(model->partitions()));
+  if (!are_same) throw Inconclusive{};
+}
+
+env::Task<bool> Probe::was_view_current(const Model* model) {
+  ClusterView& view = client_.view();
+  if (view.is_always_current()) co_return true;
+  try {
+    const bool has_same_partitions = co_await view.refresh();
+    const auto still_leads = [&](const auto& entry) { return view.leader_of(entry.first) == entry.second; };
+    co_return has_same_partitions&& std::ranges::all_of(client_.located(model->partitions()), still_leads);
+  } catch (const Inconclusive&) {
+    co_return false;
   }
 }
 
 env::Task<> Probe::observe(Model* model) {
-  while (true) {
+  for (bool is_retry = false;; is_retry = true) {
     try {
+      if (is_retry)
+        co_await client_.view().refresh();
+      else
+        co_await require_same_leaders(model);
       co_return co_await model->observe();
     } catch (const Inconclusive&) {
       if (!is_running_ || client_.now() > model->valid_until()) throw;
@@ -106,4 +144,4 @@ env::Task<> Probe::observe(Model* model) {
   }
 }
 
-}  // namespace ordeal::sim
+}  // namespace ordeal::probes

@@ -1,4 +1,4 @@
-#include "simulator/trial/probes/records.h"
+#include "workloads/probes/records.h"
 
 #include <map>
 #include <set>
@@ -6,7 +6,7 @@
 #include "broker/wire/messages/produce.h"
 #include "broker/wire/messages/records.h"
 
-namespace ordeal::sim {
+namespace ordeal::probes {
 namespace {
 
 constexpr const char* kLogContent = "LogContent";
@@ -53,7 +53,7 @@ Fetched decode_batches(const wire::FetchResponse::PartitionData& response) {
   return decode_batches(response.records.value_or(Slice{}), response.aborted_transactions.value_or(Aborted{}));
 }
 
-Uuid ProbeLog::topic_id() const { return client_->image_at(at_)->topic(at_.topic)->id; }
+Uuid ProbeLog::topic_id() const { return client_->topic_id_at(at_, at_.topic); }
 
 env::Task<Produced> ProbeLog::produce(Bytes batch, std::int16_t version, std::optional<std::string> transactional_id) {
   wire::ProduceRequest request{std::move(transactional_id), -1, 5000};
@@ -108,4 +108,4 @@ env::Task<bool> ProbeLog::delete_records(Offset before) {
   co_return error == ErrorCode::none;
 }
 
-}  // namespace ordeal::sim
+}  // namespace ordeal::probes

@@ -1,10 +1,10 @@
 // Values and tombstones in a compacted partition. A key is a slot of time, so a model also deletes the keys of its
 // predecessors, and no key is written again after its deletion.
-#include "simulator/trial/probes/admin.h"
-#include "simulator/trial/probes/model.h"
-#include "simulator/trial/probes/records.h"
+#include "workloads/probes/admin.h"
+#include "workloads/probes/model.h"
+#include "workloads/probes/records.h"
 
-namespace ordeal::sim {
+namespace ordeal::probes {
 namespace {
 
 class TableModel final : public Model {
@@ -72,4 +72,4 @@ class TableModel final : public Model {
 
 std::unique_ptr<Model> make_table_model(const ModelOptions& options) { return std::make_unique<TableModel>(options); }
 
-}  // namespace ordeal::sim
+}  // namespace ordeal::probes

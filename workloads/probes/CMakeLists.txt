@@ -1,0 +1,1 @@
+ordeal_library(ordeal_probes ordeal_channel ordeal_wire ordeal_env ordeal_base)
