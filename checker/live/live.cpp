@@ -100,7 +100,14 @@ void LiveCheck::judge_waiting() {
 
 void LiveCheck::run(Writer& writer, std::uint64_t until_ns, bool included) {
   do {
-    const Record& record = writer.waiting[writer.next++];
+    Record& record = writer.waiting[writer.next++];
+    // A transactional producer that gives a batch up may use its sequence numbers again, and gets its offsets. Only the
+    // full check can tell that from a lost write.
+    writer.is_transactional |= record.function == Function::txn_begin;
+    if (record.function == Function::send) {
+      writer.may_reuse_sequences |= writer.is_transactional && record.type == Type::info;
+      if (writer.may_reuse_sequences) record.offset = -1;
+    }
     ++judged_;
     if (record.object < writer.objects.size()) judge(record, writer.objects[record.object]);
     if (alarm_ || writer.next == writer.waiting.size()) return;

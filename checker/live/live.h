@@ -83,6 +83,8 @@ class LiveCheck {
     std::size_t next = 0;  // of these
     std::uint64_t passed_ns = 0;
     bool closed = false;
+    bool is_transactional = false;
+    bool may_reuse_sequences = false;
   };
 
   void judge_waiting();

@@ -64,6 +64,13 @@ TEST_CASE("live: what is certain is told at once") {
   CHECK(alarm_of({ask(1, 0)}, {served(5, 0, 0), served(6, 0, 1)}).empty());  // a client's repetition perhaps
 }
 
+TEST_CASE("live: the offsets of a transactional producer that gave up a batch are left to the full check") {
+  const Record begin = event(1, Function::txn_begin, Type::ok, 0), given_up = event(3, Function::send, Type::info, 0);
+  CHECK(alarm_of({begin, ask(2, 0), given_up, ask(4, 1), ok(5, 1, 0)}, {served(6, 0, 0)}).empty());
+  CHECK(alarm_of({begin, ask(2, 0), ask(4, 1), ok(5, 1, 0)}, {served(6, 0, 0)}) == "inconsistent-offsets");
+  CHECK(alarm_of({ask(2, 0), given_up, ask(4, 1), ok(5, 1, 0)}, {served(6, 0, 0)}) == "inconsistent-offsets");
+}
+
 TEST_CASE("live: nothing is judged before every writer has passed it") {
   LiveCheck check;
   const std::size_t a = check.open(header()), b = check.open(header());
