@@ -74,10 +74,10 @@ env::Task<> Probe::run() {
     } catch (const std::out_of_range&) {
       found = {"IncompleteResponse", "a response lacks a part that was requested"};
     }
-    client_.end_model();
+    const Leaders leaders = client_.end_model();
     if (found) {
       const Violation violation{found->invariant, fmt::format("{}: {}", options.name, found->text), client_.now()};
-      const bool counts = co_await was_view_current(model.get());
+      const bool counts = co_await was_view_current(leaders);
       if (counts) {
         violation_ = violation;
         co_return;
@@ -92,7 +92,7 @@ env::Task<> Probe::run(Model* model) {
   client_.limit(kObserveTimeout, valid_until);
   co_await client_.view().refresh();
   co_await model->begin();
-  co_await require_same_leaders(model);
+  co_await require_same_leaders();
   for (int burst = 0; burst < kBurstsPerModel && is_running_; ++burst) {
     client_.limit(kObserveTimeout, valid_until);
     co_await observe(model);
@@ -100,7 +100,7 @@ env::Task<> Probe::run(Model* model) {
     const Instant until = client_.now() + 100ms;
     for (std::int64_t left = client_.random().between(2, 12); left > 0 && client_.now() < until; --left)
       co_await model->step();
-    co_await require_same_leaders(model);
+    co_await require_same_leaders();
     ++bursts_;
     if (is_reconfiguring_ && client_.one_in(10)) {
       const std::vector<TopicPartition> partitions = model->partitions();
@@ -112,18 +112,18 @@ env::Task<> Probe::run(Model* model) {
   }
 }
 
-env::Task<> Probe::require_same_leaders(const Model* model) {
-  const bool are_same = co_await client_.view().still_lead(client_.located(model->partitions()));
+env::Task<> Probe::require_same_leaders() {
+  const bool are_same = co_await client_.view().still_lead(client_.located());
   if (!are_same) throw Inconclusive{};
 }
 
-env::Task<bool> Probe::was_view_current(const Model* model) {
+env::Task<bool> Probe::was_view_current(Leaders leaders) {
   ClusterView& view = client_.view();
   if (view.is_always_current()) co_return true;
   try {
     const bool has_same_partitions = co_await view.refresh();
     const auto still_leads = [&](const auto& entry) { return view.leader_of(entry.first) == entry.second; };
-    co_return has_same_partitions&& std::ranges::all_of(client_.located(model->partitions()), still_leads);
+    co_return has_same_partitions&& std::ranges::all_of(leaders, still_leads);
   } catch (const Inconclusive&) {
     co_return false;
   }
@@ -135,7 +135,7 @@ env::Task<> Probe::observe(Model* model) {
       if (is_retry)
         co_await client_.view().refresh();
       else
-        co_await require_same_leaders(model);
+        co_await require_same_leaders();
       co_return co_await model->observe();
     } catch (const Inconclusive&) {
       if (!is_running_ || client_.now() > model->valid_until()) throw;

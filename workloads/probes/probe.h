@@ -27,8 +27,8 @@ class Probe {
   env::Task<> run();
   env::Task<> run(Model* model);
   env::Task<> observe(Model* model);
-  env::Task<> require_same_leaders(const Model* model);
-  env::Task<bool> was_view_current(const Model* model);
+  env::Task<> require_same_leaders();
+  env::Task<bool> was_view_current(Leaders leaders);
 
   ProbeClient client_;
   std::string kind_;

@@ -45,17 +45,15 @@ bool ProbeClient::locate(const TopicPartition& at) {
   std::erase_if(links_, [](const auto& entry) { return entry.second.channel->broken(); });
   const Leader leader = view_->leader_of(at);
   if (leader.epoch < leaders_[at].epoch) throw Inconclusive{};  // only brokers with older metadata are running
-  located_.insert(at);
+  located_[at] = leader;
   if (std::exchange(leaders_[at], leader) == leader) return false;
   note(fmt::format("n{} leads {} in epoch {}", leader.node, at.to_string(), leader.epoch));
   return true;
 }
 
-Leaders ProbeClient::located(const std::vector<TopicPartition>& partitions) const {
-  Leaders found;
-  for (const TopicPartition& at : partitions)
-    if (located_.contains(at)) found[at] = leaders_.at(at);
-  return found;
+Leaders ProbeClient::end_model() {
+  links_.clear();
+  return std::exchange(located_, {});
 }
 
 std::optional<TopicView> ProbeClient::topic_at(const TopicPartition& at, const std::string& name) const {

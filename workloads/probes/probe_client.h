@@ -8,7 +8,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
 
 #include "broker/base/config.h"
@@ -79,16 +78,15 @@ class ProbeClient {
 
   // A response that arrives after `valid_until()` is inconclusive.
   void limit(Duration timeout, std::function<Instant()> valid_until);
-  void end_model() {
-    links_.clear();
-    located_.clear();
-  }
+  // Closes the connections, and returns the leaders on which the model has relied.
+  [[nodiscard]] Leaders end_model();
 
   // Requests for the partition go to its current leader from now on, and are inconclusive if that changes. Returns true
   // if the leader epoch is not the one of the previous call.
   bool locate(const TopicPartition& at);
   [[nodiscard]] LeaderEpoch leader_epoch(const TopicPartition& at) const { return leaders_.at(at).epoch; }
-  [[nodiscard]] Leaders located(const std::vector<TopicPartition>& partitions) const;
+  void forget(const TopicPartition& at) { located_.erase(at); }  // the model no longer depends on it
+  [[nodiscard]] const Leaders& located() const { return located_; }
   // The metadata of the partition's leader.
   [[nodiscard]] std::optional<TopicView> topic_at(const TopicPartition& at, const std::string& name) const;
   [[nodiscard]] Uuid topic_id_at(const TopicPartition& at, const std::string& name) const;
@@ -148,7 +146,7 @@ class ProbeClient {
   Duration timeout_{};
   std::function<Instant()> valid_until_;
   Leaders leaders_;
-  std::set<TopicPartition> located_;  // by the current model
+  Leaders located_;  // by the current model
   std::map<std::pair<NodeId, int>, Link> links_;
   std::uint64_t connections_ = 0;
   RetriableFailures failures_;

@@ -43,6 +43,7 @@ class TransactionModel final : public Model {
       earlier.coordinator = co_await find_coordinator(client_, kTransactionTopic, earlier.id);
       co_await request_epoch(&earlier, {});
       ids_->erase(earlier.id);
+      client_->forget(earlier.coordinator);
     }
     for (PartitionId number = 0; Producer & producer : producers_) {
       producer.id = fmt::format("{}-{}", name_, number);

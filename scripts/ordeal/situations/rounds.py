@@ -47,11 +47,12 @@ class Rounds:
         with self._faults(*[loss] * can_delay_links()):
             self.wait(2.5)
 
-    def broken_link(self) -> None:
-        """Two brokers cannot replicate from each other, but both stay in the ISR."""
-        one, other = self._random.sample(self._cluster.nodes, 2)
-        with self._faults(_partition([one], [other], "replication")):
-            self.wait(1.5)
+    def broken_links(self) -> None:
+        """One link after another stops replicating, but all brokers stay in the ISR."""
+        for _ in range(2):
+            for one, other in itertools.combinations(self._random.sample(self._cluster.nodes, 3), 2):
+                with self._faults(_partition([one], [other], "replication")):
+                    self.wait(self._random.uniform(0.2, 0.6))
 
     def stale_metadata(self) -> None:
         """A broker loses the controller and keeps fetching, while leadership moves between the others."""
@@ -81,10 +82,17 @@ class Rounds:
         self._fail_process("proc.pause", 0.5)
 
     def crash_of_all(self) -> None:
-        """All brokers are killed at once, so that every state must come from disk."""
-        with self._cluster.failing(), self._faults(_of_processes("proc.kill", _hosts(self._cluster.nodes))):
-            self.wait(0.1)
-        self._cluster.restarts.update(self._cluster.nodes)
+        """All brokers are killed while one of them is behind, so that every state must come from disk. They rejoin over slow links."""
+        node, nodes = next(self._victims), self._cluster.nodes
+        with contextlib.ExitStack() as slowed, contextlib.ExitStack() as behind:
+            if len(nodes) > 2:
+                behind.enter_context(self._absent(node, self._isolation(node, "control", "replication")))
+                self.wait(0.4)
+            with self._cluster.failing(), self._faults(_of_processes("proc.kill", _hosts(nodes))):
+                behind.close()
+                slowed.enter_context(self._slow_replication())
+            self._cluster.restarts.update(nodes)
+            self.wait(2)
 
     def successive_failures(self) -> None:
         """A broker returns but cannot catch up, and then another one fails."""
@@ -130,7 +138,7 @@ class Rounds:
 
     def _late_metadata(self, node: int) -> contextlib.AbstractContextManager[None]:
         others = [server for server in self._servers if server != node]
-        return self._faults(*(self._delay(others, [node], 200, "control") if others else ()))
+        return self._faults(*(self._delay(others, [node], self._random.choice((200, 400)), "control") if others else ()))
 
     @contextlib.contextmanager
     def _absent(self, node: int, fault: Fault) -> Iterator[None]:
@@ -153,8 +161,8 @@ class Rounds:
         params = {"by": f"{round(by_ms * self._cluster.time_scale**0.5)}ms", "listeners": [listener]}
         return [{"do": "net.delay", "on": {"from": _hosts(senders), "to": _hosts(receivers)}, "params": params}] * can_delay_links()
 
-    def _isolation(self, node: int, listener: str) -> Fault:
-        return _partition([node], [server for server in self._servers if server != node], listener)
+    def _isolation(self, node: int, *listeners: str) -> Fault:
+        return _partition([node], [server for server in self._servers if server != node], *listeners)
 
     @contextlib.contextmanager
     def _faults(self, *faults: Mapping[str, Any]) -> Iterator[None]:
@@ -180,7 +188,7 @@ OF_PROCESSES: dict[Callable[[Rounds], None], tuple[str, ...]] = {
 OF_LINKS: dict[Callable[[Rounds], None], tuple[str, ...]] = {
     Rounds.slow_links: ("elected-before-truncation", "end-offset-of-new-leader", "election-during-reassignment"),
     Rounds.lossy_links: (),
-    Rounds.broken_link: ("unreplicated-tail", "competing-tails"),
+    Rounds.broken_links: ("unreplicated-tail", "competing-tails"),
     Rounds.stale_metadata: ("missed-epochs",),
     Rounds.slow_metadata: ("joiner-elected",),
     Rounds.successive_failures: ("elected-outside-isr", "below-minimum-isr"),
@@ -196,5 +204,5 @@ def _of_processes(verb: str, targets: str) -> Fault:
     return {"do": verb, "on": targets, "hold": f"{COMMAND_S}s", "params": {"timeout": f"{COMMAND_S // 2}s"}}
 
 
-def _partition(these: list[int], those: list[int], listener: str) -> Fault:
-    return {"do": "net.partition", "on": {"from": _hosts(these), "to": _hosts(those)}, "params": {"shape": "link", "listeners": [listener]}}
+def _partition(these: list[int], those: list[int], *listeners: str) -> Fault:
+    return {"do": "net.partition", "on": {"from": _hosts(these), "to": _hosts(those)}, "params": {"shape": "link", "listeners": listeners}}

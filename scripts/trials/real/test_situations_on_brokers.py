@@ -30,6 +30,7 @@ PLANTED = {
     "idem.window_1": ("retried-batches", "duplicate"),
     "idem.any_first_seq": ("overtaken-first-batch", "nonmonotonic-send"),
     "idem.compact_drops_last_seq": ("retry-after-compaction", "duplicate"),
+    "idem.no_wrap": ("sequence-wraps", "duplicate"),
     "disk.skip_crc": ("rejected-batch", "corrupt-value"),
     "txn.no_epoch_bump_on_end": ("late-end-of-transaction", "fused-transactions"),
     "grp.order_by_marker": ("commit-overtakes-transaction", "committed-offset-regression"),
@@ -41,6 +42,7 @@ MORE_PLANTED = {
     "compact.drop_marker_early": ("compacted-transactions", "hanging-transaction"),
     "txn.marker_epoch_ge": ("late-marker", "fused-transactions"),
     "grp.ignore_pending_txn_offsets": ("fetch-before-marker", "committed-offset-regression"),
+    "grp.expire_while_rebalancing": ("expiry-during-rebalance", "committed-offset-regression"),
     "grp.txn_commit_unfenced": ("fenced-member-in-transaction", "fenced-commit"),
 }
 

@@ -16,7 +16,7 @@ from ordeal.situations.outcomes import NotReached, Violation, require
 Batch = dict[str, Any]  # as ordeal.kafka.batches describes it
 ABORT_MARKER, COMMIT_MARKER = "hex:00000000", "hex:00000001"
 FILLER = "filler"  # the key of records that only move the end of the log
-EARLIEST = -2
+EARLIEST, LATEST = -2, -1
 FOLLOWER_FETCH = 11  # from this version on, a consumer may fetch from any replica
 COMPACTED = {"cleanup.policy": "compact", "segment.ms": 100, "min.cleanable.dirty.ratio": 0, "delete.retention.ms": 100}
 
@@ -76,15 +76,21 @@ class Log:
         return dict.fromkeys(keys, self._episode.name)
 
     def produce(
-        self, batch: Batch, transactional_id: str | None = None, version: int | None = None, attempts: int = 0, node: int = 0
+        self,
+        batch: Batch,
+        transactional_id: str | None = None,
+        version: int | None = None,
+        attempts: int = 0,
+        node: int = 0,
+        acks: int = -1,
     ) -> Reply:
         topics = [{"Name": self.at.topic, "PartitionData": [{"Index": self.at.number, "Records": batch}]}]
-        request = {"TransactionalId": transactional_id, "Acks": -1, "TimeoutMs": 2000, "TopicData": topics}
+        request = {"TransactionalId": transactional_id, "Acks": acks, "TimeoutMs": 2000, "TopicData": topics}
         sender = (
             " as producer {ProducerId}, epoch {ProducerEpoch}, sequence {BaseSequence}".format(**batch) if "ProducerId" in batch else ""
         )
         reply = self._episode.call(node or self.at, "Produce", request, f"write {', '.join(keys_of(batch))}{sender}", version, attempts)
-        if not reply.error:
+        if not reply.error and acks == -1:
             self.end = max(self.end, offset_of(reply) + len(batch["Records"]))
         return reply
 

@@ -12,6 +12,7 @@ from ordeal.situations.cluster import Partition
 from ordeal.situations.episode import Coordinator, Episode, Reply
 from ordeal.situations.outcomes import require
 
+SEQUENCES = 2**31
 VERSION_2 = {"Produce": 12, "EndTxn": 5, "TxnOffsetCommit": 5}  # the requests of KIP-890
 ZOMBIE_ATTEMPTS = 12  # a broker need not ever give a stale request a final response
 
@@ -29,7 +30,7 @@ class Producer:
     def batch(self, log: Log, entries: Mapping[str, str | None] | None = None) -> Batch:
         """Returns the next batch for the partition, without sending it."""
         made = batch_of(entries or log.new_entries(), ProducerId=self.id, ProducerEpoch=self.epoch, BaseSequence=self.sequences[log.at])
-        self.sequences[log.at] += len(made["Records"])
+        self.sequences[log.at] = (self.sequences[log.at] + len(made["Records"])) % SEQUENCES
         return made
 
     def send(self, log: Log, batch: Batch) -> Reply:

@@ -2,10 +2,23 @@
 
 from collections.abc import Callable, Iterable, Mapping
 
-from ordeal.situations.clients.logs import COMMIT_MARKER, COMPACTED, EARLIEST, Log, Record, complete_batches, keys_of, logs
+from ordeal.situations.clients.logs import (
+    COMMIT_MARKER,
+    COMPACTED,
+    EARLIEST,
+    LATEST,
+    Log,
+    Record,
+    batch_of,
+    complete_batches,
+    delivered,
+    keys_of,
+    logs,
+    offset_of,
+)
 from ordeal.situations.clients.producers import Producer, Transactional
 from ordeal.situations.episode import Episode
-from ordeal.situations.outcomes import DIVERGENCE, NotReached, Violation, require
+from ordeal.situations.outcomes import DIVERGENCE, NotReached, Violation, reached_if, require
 
 TABLE_READS = 3  # a read that takes longer than delete.retention.ms may miss a tombstone or a marker
 
@@ -91,6 +104,23 @@ def compacted_transactions(episode: Episode) -> None:
     expect_table(log, table, has_failed)
 
 
+def uncommitted_overwrite(episode: Episode) -> None:
+    """A key of a compacted log is overwritten faster than it is replicated."""
+    episode.cluster.need("ListOffsets", 5)  # a new leader then returns no end offset until its high watermark has caught up
+    (log,), was_ahead = logs(episode, settings=COMPACTED), False
+    for _ in range(30):
+        written = offset_of(log.produce(batch_of({"key": ""}), acks=1))
+        if episode.cluster.faults_over.wait(0.12 * episode.cluster.time_scale):  # longer than segment.ms
+            break
+        end = log.list_offset(LATEST)
+        was_ahead |= end < written
+        fetched = log.fetch(end - 1, 1)
+        if fetched["HighWatermark"] == end and not any(delivered(fetched)):
+            text = f"compaction has removed offset {end - 1} of {log.at}, although no later record is committed"
+            require(log.list_offset(LATEST) != end, "wrong-table", text)
+    reached_if(was_ahead, "replication kept up with the writes")
+
+
 def compaction_without_replica(episode: Episode) -> None:
     """A tombstone is written and compacted away while a replica is absent, and that replica later leads."""
     (log,), producer, cluster = logs(episode, settings=COMPACTED), Producer(episode), episode.cluster
@@ -105,4 +135,4 @@ def compaction_without_replica(episode: Episode) -> None:
     expect_table(log, {"retained": "v0"}, lambda: True)
 
 
-SITUATIONS = (deleted_prefix, expired_log, compacted_keys, compacted_transactions, compaction_without_replica)
+SITUATIONS = (deleted_prefix, expired_log, compacted_keys, compacted_transactions, uncommitted_overwrite, compaction_without_replica)

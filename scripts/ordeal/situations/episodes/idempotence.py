@@ -4,7 +4,7 @@ from collections.abc import Callable
 
 from ordeal.kafka.error_codes import Error
 from ordeal.situations.clients.logs import COMPACTED, Batch, Log, keys_of, logs, offset_of
-from ordeal.situations.clients.producers import Producer
+from ordeal.situations.clients.producers import SEQUENCES, Producer
 from ordeal.situations.episode import Episode
 from ordeal.situations.outcomes import NotReached, require
 
@@ -85,6 +85,21 @@ def new_producer_epoch(episode: Episode) -> None:
     log.expect(keys_of(first, second, producer.write(log, third)))
 
 
+def sequence_wraps(episode: Episode) -> None:
+    """A long-lived producer, whose state the partition no longer has, passes the highest sequence number within or between batches."""
+    producers, (log,) = [Producer(episode), Producer(episode)], logs(episode, settings={})
+    written = []
+    for remaining, producer in enumerate(producers, 3):
+        producer.sequences[log.at] = SEQUENCES - remaining
+        first, *later = [producer.batch(log, {f"r{remaining}{turn}{key}": "" for key in "ab"}) for turn in range(3)]
+        log.produce(first).ok()  # a broker may require that an unknown producer begins with 0
+        for batch in later:
+            _retry(log, producer.write(log, batch), log.end - 2)
+        written += [first, *later]
+    episode.vary(log.at)
+    log.expect(keys_of(*written, *(producer.write(log) for producer in producers)))
+
+
 def rejected_batch(episode: Episode) -> None:
     """A batch is corrupted in transit or is too large, and the producer uses its sequence numbers again."""
     (log,), producer = logs(episode, settings={"max.message.bytes": 1000}), Producer(episode)
@@ -122,4 +137,4 @@ def retry_after_compaction(episode: Episode) -> None:
 
 
 SITUATIONS = (retried_batches, retry_after_failover, overtaken_batch, overtaken_first_batch, new_producer_epoch, rejected_batch,
-              retry_after_deletion, retry_after_compaction)  # fmt: skip
+              sequence_wraps, retry_after_deletion, retry_after_compaction)  # fmt: skip

@@ -2,7 +2,7 @@
 
 import functools
 
-from ordeal.situations.clients.groups import SPARE, TESTED, ClassicMember, Group, committed_offset
+from ordeal.situations.clients.groups import SESSION_MS, SPARE, TESTED, ClassicMember, Group, committed_offset
 from ordeal.situations.clients.producers import Transactional
 from ordeal.situations.episode import Episode
 from ordeal.situations.outcomes import NotReached, reached_if, require
@@ -99,5 +99,19 @@ def expiry_of_staged_offset(episode: Episode) -> None:
     reached_if(was_unexpired, "the offset had expired before another was staged")
 
 
+def expiry_during_rebalance(episode: Episode) -> None:
+    """A member's offset is due to expire while its group is rebalancing."""
+    episode.cluster.need("OffsetCommit", 5)  # before KIP-211, the offsets of active groups expired too
+    member = ClassicMember(group := Group(episode), "a")
+    member.rebalance()
+    first_id, member.rebalance_ms = member.id, SESSION_MS
+    group.call("OffsetCommit", "commit offset 1 for 0.1 s", group.commit_fields(1, member) | {"RetentionTimeMs": 100}, version=4).ok()
+    member.join()
+    episode.sleep(EXPIRY_CHECK_S)
+    if not member.sync() or member.id != first_id:
+        raise NotReached("the rebalance was interrupted")
+    group.expect(1, member)
+
+
 SITUATIONS = (empty_group_fails_over, commit_in_flight, staged_offset, fetch_before_marker, commit_overtakes_transaction,
-              expiry_of_staged_offset)  # fmt: skip
+              expiry_of_staged_offset, expiry_during_rebalance)  # fmt: skip
