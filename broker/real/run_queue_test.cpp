@@ -76,8 +76,8 @@ TEST_CASE("urgent steps run before steps that are already queued, without starvi
 
 TEST_CASE("a flood of urgent steps leaves a turn for the others") {
   NullTrace trace;
+  bool ended = false;  // the scheduler runs its last steps when it is destroyed
   real::RealEnv world(trace, 1);
-  bool ended = false;
   auto flood = [](env::Scheduler* scheduler, const bool* over) -> Task<> {
     while (!*over) {
       work_here(1);

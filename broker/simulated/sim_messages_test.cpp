@@ -97,7 +97,11 @@ env::Task<> write(env::Stream* stream, Bytes bytes) {
 struct MessagesFixture {
   explicit MessagesFixture(std::uint64_t seed = 1, NetworkProfile profile = {})
       : world(WorldOptions{.seed = seed, .network = profile}) {
-    world.add_node(1, kServer, [](NodeContext&) { return std::make_shared<int>(0); });
+    const auto close_sockets = [](MessagesFixture* test) {  // they end with the node's process
+      test->server.reset();
+      test->listener.reset();
+    };
+    world.add_node(1, kServer, [=, this](NodeContext&) { return std::shared_ptr<void>(this, close_sockets); });
     world.start(1);
     client_env = &world.add_client(kMessagesClient);
     replies.at_offset = 4;
@@ -124,10 +128,10 @@ struct MessagesFixture {
 
   Arrivals requests;
   Arrivals replies;
-  World world;
-  env::Env* client_env = nullptr;
   std::unique_ptr<env::Listener> listener;
   StreamPtr server;
+  World world;
+  env::Env* client_env = nullptr;
   StreamPtr client;
 };
 
@@ -308,8 +312,6 @@ TEST_CASE("a held reply waits for its release, even when its server is killed me
   CHECK(test.network().held("late") == 2);
   CHECK(test.network().held("never") == 0);
   test.world.kill(1);
-  test.server.release();  // went with the node's frames
-  test.listener.release();
   test.world.run_for(1s);
   CHECK(test.replies.correlations == Ids{1});
   CHECK_FALSE(test.replies.error.has_value());
@@ -424,8 +426,6 @@ void dies(MessagesFixture& test, bool power) {
     test.world.power_cut(1);
   else
     test.world.kill(1);
-  test.server.release();  // went with the node's frames
-  test.listener.release();
 }
 
 TEST_CASE("a message that never arrived says why") {
