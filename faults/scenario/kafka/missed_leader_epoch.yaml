@@ -16,7 +16,9 @@ script:
   - send: {topic: t, within: 500ms}
   - {wait: "end(zombie, t/0) > end(second, t/0) and end(zombie, t/0) == end(first, t/0)", message: one follower has an uncommitted record}
   - hold: {as: stale, api: Fetch, from: zombie, to: first, count: 1000}
-  - cut: {from: "{first, zombie}", to: zookeeper}
+  - cut: {from: zombie, to: zookeeper}  # while it is registered, the controller would send it the next election
+  - {wait: "fenced(zombie)", message: the follower's session has expired}
+  - cut: {from: first, to: zookeeper}
   - {wait: "isr(t/0) == {second} and leads(second, t/0)", message: the second replica leads alone}
   - release: short
   - heal: {from: first, to: zookeeper}
