@@ -82,6 +82,7 @@ nav:
       - broker/differences.md
   - Evidence:
       - evidence/benchmarks.md
+      - evidence/default-trials.md
       - evidence/known-bugs.md
       - evidence/kafka-bugs.md
       - evidence/ground-truth.md

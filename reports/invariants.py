@@ -106,6 +106,7 @@ TITLES = {
     "CommittedOffsets": "a group returns the offsets that were last committed, and deletes only unused ones",
     "OffsetExpiry": "a committed offset expires after its retention time, unless a member subscribes to its topic",
     "ShareDelivery": "a share partition delivers its available records in order, with the right counts, and no others",
+    "IncompleteResponse": "a response has a result for everything that was requested",
     "ShareAcknowledgement": "the acknowledgements of a lock's holder take effect and are persisted, and others are refused",
     "Idempotence": "a producer's next batch is appended, a retry returns the first offset, and other batches are refused",
     "LogContent": "a log returns exactly the acknowledged records between its start and its end",

@@ -123,7 +123,8 @@ env::Task<bool> Probe::was_view_current(Leaders leaders) {
   try {
     const bool has_same_partitions = co_await view.refresh();
     const auto still_leads = [&](const auto& entry) { return view.leader_of(entry.first) == entry.second; };
-    co_return has_same_partitions&& std::ranges::all_of(leaders, still_leads);
+    if (!has_same_partitions) co_return false;
+    co_return std::ranges::all_of(leaders, still_leads);
   } catch (const Inconclusive&) {
     co_return false;
   }

@@ -15,6 +15,8 @@ KNOWN_DEFECTS = {
     "KAFKA-14359": "a producer that a partition does not know may begin with any sequence number, so its first batches can be reordered",
     "KAFKA-20734": "a partition that has no leader when a transaction ends gets no marker",
     "KAFKA-14402": "a record that arrives after its transaction has ended opens a transaction that never ends (fixed in 3.6)",
+    "KAFKA-13194": "compaction lets an uncommitted record replace a committed one",
+    "KAFKA-9338": "the leader epoch is not checked for fetches within a session (fixed in 2.5)",
     "KAFKA-12890": "a group waits forever for a member that never sends SyncGroup",
     DIVERGENCE: "a replica that is away while a tombstone or a transaction marker is compacted away never learns of it",
     "producer-snapshot": "a restarted broker knows only the last batch of each producer, and rejects the retry of an earlier one",

@@ -65,7 +65,7 @@ def expired_log(episode: Episode) -> None:
     """Retention removes every record of a log, and then writes resume."""
     (log,) = logs(episode, settings={"retention.ms": 300})
     for _ in range(2):
-        episode.until(lambda: log.list_offset(EARLIEST) >= log.end, NotReached("retention removed no record"))
+        episode.until(lambda: log.list_offset(EARLIEST) >= log.list_offset(LATEST), NotReached("retention removed no record"))
         episode.vary(log.at)
         log.fill()
 
@@ -117,7 +117,7 @@ def uncommitted_overwrite(episode: Episode) -> None:
         fetched = log.fetch(end - 1, 1)
         if fetched["HighWatermark"] == end and not any(delivered(fetched)):
             text = f"compaction has removed offset {end - 1} of {log.at}, although no later record is committed"
-            require(log.list_offset(LATEST) != end, "wrong-table", text)
+            require(log.list_offset(LATEST) != end, "wrong-table", text, "KAFKA-13194")
     reached_if(was_ahead, "replication kept up with the writes")
 
 

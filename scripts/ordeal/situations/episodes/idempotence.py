@@ -87,6 +87,7 @@ def new_producer_epoch(episode: Episode) -> None:
 
 def sequence_wraps(episode: Episode) -> None:
     """A long-lived producer, whose state the partition no longer has, passes the highest sequence number within or between batches."""
+    episode.cluster.need("InitProducerId", 3)  # before KIP-360, an unknown producer had to begin with 0
     producers, (log,) = [Producer(episode), Producer(episode)], logs(episode, settings={})
     written = []
     for remaining, producer in enumerate(producers, 3):

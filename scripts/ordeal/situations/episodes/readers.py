@@ -8,11 +8,11 @@ from ordeal.situations.episode import Episode
 from ordeal.situations.outcomes import NotReached, require
 
 
-def _require_fenced(response: codec.Values, log: Log, old: Roles, reader: str) -> None:
+def _require_fenced(response: codec.Values, log: Log, old: Roles, reader: str, defect: str = "") -> None:
     served = [one for topic in response.get("Responses", ()) for row in topic["Partitions"] for one in complete_batches(row)]
     newest = max((batch["PartitionLeaderEpoch"] for batch in served), default=-1)
     text = f"n{old.leader} served records of leader epoch {newest} to a fetch of {log.at} in epoch {old.epoch}"
-    require(not newest > old.epoch >= 0, "unfenced-fetch", f"{text}, so the {reader} cannot detect a truncation")
+    require(not newest > old.epoch >= 0, "unfenced-fetch", f"{text}, so the {reader} cannot detect a truncation", defect)
 
 
 def fetch_in_old_epoch(episode: Episode) -> None:
@@ -43,7 +43,7 @@ def fetch_in_old_epoch(episode: Episode) -> None:
         _require_fenced(episode.cluster.call(old.leader, "Fetch", request, as_broker=True), log, old, "follower")
     sessions = [{"SessionId": session_id, "SessionEpoch": epoch} for epoch in (1, -1) if session_id]  # -1 closes it
     for session in ({}, *sessions):
-        _require_fenced(fetch_at(log.end - 1, **session), log, old, "consumer")
+        _require_fenced(fetch_at(log.end - 1, **session), log, old, "consumer", "KAFKA-9338" if session else "")
 
 
 def end_of_old_epoch(episode: Episode) -> None:
