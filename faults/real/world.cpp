@@ -260,7 +260,8 @@ void World::ended(Managed& managed) {
     journal_.event("supervisor.gone", {{"id", managed.id}});
     loop_.stop();
   }
-  managed.startup_was_hit = managed.node && !managed.expecting_exit && status.signal == 0 && has_fault_hit_startup(managed);
+  const bool gave_up = status.signal == 0 && status.code < 128;  // a wrapper or container reports a signal as a higher code
+  managed.startup_was_hit = managed.node && !managed.expecting_exit && gave_up && has_fault_hit_startup(managed);
   managed.harmed |= managed.startup_was_hit;
   // A client that finished its work has every right to leave; a broker has not.
   // No fault excuses a segmentation fault, though.

@@ -1,8 +1,8 @@
 // Replicas compact independently, so their batches differ. The table that a consumer builds from them must not.
 #include <algorithm>
 
-#include "workloads/probes/kinds.h"
 #include "simulator/trial/sim_trial.h"
+#include "workloads/probes/kinds.h"
 
 namespace ordeal::sim {
 namespace {

@@ -2,8 +2,8 @@
 #include <algorithm>
 
 #include "simulator/trial/derived_state.h"
-#include "workloads/probes/probe.h"
 #include "simulator/trial/sim_trial.h"
+#include "workloads/probes/probe.h"
 
 namespace ordeal::sim {
 

@@ -35,6 +35,7 @@ ELSEWHERE = {
     "checker/audit/main.cpp": ("scripts/trials/sim/test_planted_violations.py",),
     "checker/command": ("scripts/tests/test_check_operations.py",),
     "workloads/program/commands": ("scripts/trials/real/test_workload_program.py",),
+    "workloads/probes": ("simulator/trial/sim_view_test.cpp", "scripts/trials/real/test_situations_on_brokers.py"),
     "workloads/real": ("scripts/trials/real/test_secured_trials.py",),
     "workloads/program/main.cpp": ("scripts/trials/real/test_workload_program.py",),
     "workloads/program": ("workloads/log", "workloads/register"),
