@@ -26,6 +26,7 @@ class LogModel final : public Model {
 
   env::Task<> begin() override {
     const ConfigMap configs{{"segment.bytes", std::to_string(client_->random().between(1024, 4096))},
+                            {"message.timestamp.after.max.ms", "9223372036854775807"},  // each model is further ahead
                             {"index.interval.bytes", std::to_string(client_->random().between(0, 400))}};
     co_await ensure_topic(client_, log_.at().topic, 1, 3, configs);
     client_->locate(log_.at());

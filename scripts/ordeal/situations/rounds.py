@@ -66,7 +66,9 @@ class Rounds:
 
     def slow_metadata(self) -> None:
         """A broker learns of elections and ISR changes later than the others."""
-        with self._slow_replication(), self._late_metadata(next(self._victims)):
+        node = next(self._victims)
+        others = [server for server in self._servers if server != node]
+        with self._slow_replication(), self._faults(*self._delay(others, [node], self._random.choice((200, 400)), "control")):
             self.wait(2.5)
 
     def crash(self) -> None:
@@ -129,16 +131,10 @@ class Rounds:
         node = next(self._victims)
         with self._slow_replication(slow=node):
             self.wait(0.3)
-            with contextlib.ExitStack() as rejoining:
-                with self._absent(node, _of_processes(verb, f"n{node}")):
-                    self.wait(down_s)
-                    rejoining.enter_context(self._late_metadata(self._random.choice(self._cluster.nodes)))
-                self._cluster.restarts[node] += verb != "proc.pause"
-                self.wait(1.2)
-
-    def _late_metadata(self, node: int) -> contextlib.AbstractContextManager[None]:
-        others = [server for server in self._servers if server != node]
-        return self._faults(*(self._delay(others, [node], self._random.choice((200, 400)), "control") if others else ()))
+            with self._absent(node, _of_processes(verb, f"n{node}")):
+                self.wait(down_s)
+            self._cluster.restarts[node] += verb != "proc.pause"
+            self.wait(1.2)
 
     @contextlib.contextmanager
     def _absent(self, node: int, fault: Fault) -> Iterator[None]:
