@@ -1,6 +1,5 @@
 """Runs the protocol probes of workloads/probes against the brokers, and records each as a situation."""
 
-import fnmatch
 import json
 from collections.abc import Collection, Mapping
 from pathlib import Path
@@ -39,17 +38,13 @@ MODELLED_SETTINGS = ("group.consumer.*.ms", "group.share.*.ms", *settings.REQUIR
 HARMLESS_SETTINGS = ("ordeal.trace.*", "ordeal.mutations", "num.*.threads", *settings.OF_KAFKA)
 
 
-def _matches(key: str, patterns: Collection[str]) -> bool:
-    return any(fnmatch.fnmatch(key, pattern) for pattern in patterns)
-
-
 def obstacle(cluster: Cluster, broker_settings: Collection[str]) -> str:
     """Returns why the models may not hold for these brokers, or an empty string."""
     lacking = [f"{api} version {version}" for api, version in VERSIONS.items() if not cluster.offers(api, version)]
     lacking += [f"{name} {level}" for name, level in FEATURES.items() if cluster.features.get(name, 0) < level]
     if lacking:
         return f"the brokers do not support {lacking[0]}"
-    if others := [key for key in broker_settings if not _matches(key, MODELLED_SETTINGS + HARMLESS_SETTINGS)]:
+    if others := [key for key in broker_settings if not settings.matches(key, MODELLED_SETTINGS + HARMLESS_SETTINGS)]:
         return f"the models assume the default of {others[0]}"
     return "the cluster has fewer than three brokers" if len(cluster.nodes) < 3 else ""
 
@@ -57,7 +52,7 @@ def obstacle(cluster: Cluster, broker_settings: Collection[str]) -> str:
 def command(cluster: Cluster, situations: Collection[str], broker_settings: Mapping[str, str], is_ordeal: bool, seed: int) -> list[str]:
     config = {
         "brokers": [{"id": node, "host": host, "port": port} for node, (host, port) in cluster.brokers.items()],
-        "settings": ANY_NODE | {key: value for key, value in broker_settings.items() if _matches(key, MODELLED_SETTINGS)},
+        "settings": ANY_NODE | {key: value for key, value in broker_settings.items() if settings.matches(key, MODELLED_SETTINGS)},
         "is_ordeal": is_ordeal,
         "kinds": [name.removeprefix(PREFIX) for name in situations],
         "transaction_version": 1 if seed % 4 == 0 else 2,  # the workload's librdkafka has only version 1

@@ -32,8 +32,12 @@ OF_KAFKA = {
 }
 
 
+def matches(key: str, patterns: Iterable[str]) -> bool:
+    return any(fnmatch.fnmatch(key, pattern) for pattern in patterns)
+
+
 def conflicts(given: Iterable[str]) -> list[str]:
-    return [key for key in given if any(fnmatch.fnmatch(key, pattern) for pattern in ASSUMED)]
+    return [key for key in given if matches(key, ASSUMED)]
 
 
 def for_kafka(given: Mapping[str, str], known: Collection[str]) -> dict[str, str]:

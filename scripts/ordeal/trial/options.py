@@ -56,7 +56,7 @@ def add_trial_options(p) -> None:
     p.add_argument("--producers", type=int, metavar="N", help=f"the total number of producers (default {DEFAULTS['producers']})")
     p.add_argument("--consumers", type=int, metavar="N", help=f"the total number of consumers with manually assigned partitions (default {DEFAULTS['consumers']})")
     p.add_argument("--clients", "--client-hosts", type=int, metavar="N", help=f"the number of client hosts, each in its own network namespace (default {DEFAULTS['clients']})")
-    p.add_argument("--rate", type=int, metavar="N", help=f"the total records per second (default {DEFAULTS['rate']}; 0 means no limit); with --app, the input records per second (default 300)")
+    p.add_argument("--rate", type=int, metavar="N", help=f"the total records per second (default {DEFAULTS['rate']}, or {situation_options.RATE} for the default workload with situations; 0 means no limit); with --app, the input records per second (default 300)")
     p.add_argument("--compression", choices=CODECS, help=f"the producers' compression codec (default {DEFAULTS['compression']})")
     p.add_argument("--client", choices=clients.CHOICES, help=f"the Kafka client that runs the workload (default {DEFAULTS['client']})")
     p.add_argument("--client-version", metavar="V", help="with --client java: the version of kafka-clients (default: the newest that Ordeal knows)")

@@ -14,7 +14,7 @@ from dataclasses import dataclass, field
 
 from ordeal.kafka import codec
 from ordeal.kafka.error_codes import Error
-from ordeal.situations.clients.logs import FOLLOWER_FETCH, Batch, batch_of, complete_batches, keys_of
+from ordeal.situations.clients.logs import FOLLOWER_FETCH, LATEST, Batch, batch_of, complete_batches, keys_of
 from ordeal.situations.clients.producers import Producer
 from ordeal.situations.cluster import Partition
 from ordeal.situations.episode import Episode
@@ -194,7 +194,7 @@ class Walk:
         return False
 
     def _log_ends(self, node: int, numbers: Iterable[int]) -> list[codec.Values]:
-        partitions = [{"PartitionIndex": number, "Timestamp": -1} for number in numbers]
+        partitions = [{"PartitionIndex": number, "Timestamp": LATEST} for number in numbers]
         request = {"ReplicaId": DEBUGGING_REPLICA, "Topics": [{"Name": self._topic, "Partitions": partitions}]}
         topics = self._cluster.call(node, "ListOffsets", request).get("Topics", ())
         return [row for topic in topics for row in topic["Partitions"] if not row["ErrorCode"]]
@@ -232,7 +232,7 @@ class Walk:
                             self._reach(model.at.number, "follower-read")
 
     def _list_end_offsets(self, node: int, epochs: Mapping[int, int]) -> None:
-        partitions = [{"PartitionIndex": number, "CurrentLeaderEpoch": epoch, "Timestamp": -1} for number, epoch in epochs.items()]
+        partitions = [{"PartitionIndex": number, "CurrentLeaderEpoch": epoch, "Timestamp": LATEST} for number, epoch in epochs.items()]
         request, sent_ns = {"ReplicaId": -1, "Topics": [{"Name": self._topic, "Partitions": partitions}]}, time.monotonic_ns()
         for topic in self._cluster.call(node, "ListOffsets", request).get("Topics", ()):
             for row in topic["Partitions"]:
