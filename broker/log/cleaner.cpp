@@ -115,11 +115,16 @@ Status CleanTicket::clean(Group& group, TxnFilter& filter) {
   if (!created) return fail(created.error());
   Segment& into = **created;
   bool changed = group.count > 1;
+  LeaderEpoch epoch = 0;
   for (std::size_t i = group.first; i < group.first + group.count; ++i) {
     const Source& source = sources_[i];
     const bool last_source = i + 1 == group.first + group.count;
     const auto clean_one = [&](const wire::BatchView& batch, std::uint64_t position) {
-      return clean_batch(batch, last_source && position + batch.size() == source.size, filter, into, changed);
+      // Recovery and followers rebuild the epoch history from the batches. Without an epoch's first header, the
+      // previous epoch would seem to end later, and a follower would keep its divergent records up to there.
+      const bool begins_epoch = std::exchange(epoch, batch.partition_leader_epoch()) < batch.partition_leader_epoch();
+      const bool ends_group = last_source && position + batch.size() == source.size;
+      return clean_batch(batch, begins_epoch || ends_group, filter, into, changed);
     };
     ORDEAL_TRY(scan(source, clean_one));
   }
@@ -154,7 +159,7 @@ bool CleanTicket::retained(const wire::Record& record, bool expired) {
   return false;
 }
 
-Status CleanTicket::clean_batch(const wire::BatchView& batch, bool last_of_group, TxnFilter& filter, Segment& into,
+Status CleanTicket::clean_batch(const wire::BatchView& batch, bool is_boundary, TxnFilter& filter, Segment& into,
                                 bool& changed) {
   const bool discardable = filter.discardable(batch);
   const bool control = batch.is_control();
@@ -178,8 +183,8 @@ Status CleanTicket::clean_batch(const wire::BatchView& batch, bool last_of_group
   }
   const bool all = !drop && kept.size() == static_cast<std::size_t>(batch.record_count());
   if (kept.empty()) {
-    const bool needed = last_of_group || (is_last_of_producer(batch) &&
-                                          !switches_->active(Bug::idem_compact_drops_last_seq));
+    const bool needed = is_boundary || (is_last_of_producer(batch) &&
+                                        !switches_->active(Bug::idem_compact_drops_last_seq));
     if (!needed) {
       changed = true;
       return {};

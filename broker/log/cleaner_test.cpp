@@ -112,6 +112,28 @@ struct CompactLog : TestLog {
   }
 };
 
+TEST_CASE("an epoch whose first records were compacted away begins at the same offset in a copy of the log") {
+  CompactLog leader;
+  for (LeaderEpoch epoch = 1; epoch <= 3; ++epoch) {
+    for (int i = 0; i < 7; ++i) {
+      wire::BatchBuilder builder(wire::BatchOptions{});
+      builder.append(kTestNow, as_bytes("key"), as_bytes("value"));
+      REQUIRE(leader.log->append_as_leader(builder.build(), epoch, kTestNow, AppendOrigin::client));
+    }
+  }
+  REQUIRE(leader.log->flush());
+  REQUIRE(leader.clean());
+  EpochHistory rebuilt;
+  for (Offset next = 0; next < leader.log->log_end();) {
+    const auto part = leader.log->read(next, 1 << 20, leader.log->log_end());
+    REQUIRE(part);
+    for (wire::BatchIterator batches(part->view); const auto batch = batches.next(); next = batch->next_offset()) {
+      rebuilt.assign(batch->partition_leader_epoch(), batch->base_offset());
+    }
+  }
+  for (LeaderEpoch epoch = 0; epoch < 3; ++epoch) CHECK(rebuilt.end_offset_for(epoch, 21).end == 7 * epoch);
+}
+
 TEST_CASE("a batch with fewer records keeps its offsets, times and producer") {
   for (const wire::Codec codec : {wire::Codec::none, wire::Codec::lz4}) {
     wire::BatchOptions options;
