@@ -243,11 +243,12 @@ void Nemesis::script_stop(const json& re) {
 void Nemesis::fault_begin(const json& command, const json& re) {
   if (script_) return journal_.refuse(re, "a script is running");
   json step = command;
-  for (const char* key : {"cmd", "re"}) step.erase(key);
+  for (const char* key : {"cmd", "re", "only_replication"}) step.erase(key);
   if (!step.contains("id")) step["id"] = fmt::format("f{}", next_fault_++);
   auto plan = plan::parse_plan(json{{"steps", {step}}, {"loss", "any"}}.dump(), "fault");
   if (!plan) return journal_.refuse(re, plan.error().text);
-  const plan::Step& only = plan->steps[0];
+  plan::Step& only = plan->steps[0];
+  if (command.value("only_replication", false)) only.params.listeners = {plan::ListenerClass::replication};
   if (const Status able = world_.can_do(*plan); !able) {
     return journal_.refuse(re, able.error().text);
   }
@@ -275,6 +276,16 @@ void Nemesis::fault_begin(const json& command, const json& re) {
                                                    : "missed");
   };
   injector_.begin(only, std::move(events));
+}
+
+void Nemesis::tap_fetches(const json& command, const json& re) {
+  if (world_.messages() == nullptr) return journal_.refuse(re, "the message proxy was not set up");
+  Uuid id;
+  if (const std::string text = command.value("topic_id", ""); !text.empty() && !Uuid::parse(text, id)) {
+    return journal_.refuse(re, "`topic_id` is not a topic id: '" + text + "'");
+  }
+  const Status sent = world_.messages()->tap(command.at("topic"), id, command.at("file"));
+  sent ? journal_.reply(re, json::object()) : journal_.refuse(re, sent.error().text);
 }
 
 void Nemesis::when_healed(std::vector<std::string> ids, std::function<void()> done) {

@@ -107,6 +107,7 @@ void Nemesis::execute(const std::string& name, const json& command, const json& 
   if (name == "fault.begin") return fault_begin(command, re);
   if (name == "fault.heal") return fault_heal(command, re);
   if (name == "heal.all") return heal_all(re);
+  if (name == "fetches.tap") return tap_fetches(command, re);
   if (name == "converge") return converge(command, re);
   if (name == "matrix") return matrix(re);
   if (name == "status") return status(re);
@@ -197,6 +198,7 @@ void Nemesis::setup(const json& command, const json& re) {
     if (client.value("service", false)) world_.view.services.insert(client.at("id").get<std::string>());
   }
   world_.view.zookeeper = command.value("controllers", "") == "zookeeper";
+  untracked_ = command.value("untracked", untracked_);
   world_.mover = command.value("mover", std::vector<std::string>());
   for (const auto& [field, verbs] : {std::pair{"delegated", &world_.delegated}, {"permitted", &world_.permitted}}) {
     for (const std::string& name : command.value(field, std::vector<std::string>())) {
@@ -366,6 +368,8 @@ void Nemesis::observe(const TraceEvent& event) {
     ++lost_trace_events_;
     journal_.event("trace.dropped", {{"node", event.node}});
   }
+  const std::string topic = event.word("topic");
+  if (std::ranges::any_of(untracked_, [&](const std::string& prefix) { return topic.starts_with(prefix); })) return;
   if (const auto change = plan::RoleTracker::observe(event, world_.view)) {
     injector_.role_changed(change->role, event.at.time_since_epoch().count());
     journal_.event("role.change", {{"role", change->role},

@@ -51,6 +51,7 @@ class Nemesis {
   void script_play(const json& command, const json& re);
   void script_stop(const json& re);
   void fault_begin(const json& command, const json& re);
+  void tap_fetches(const json& command, const json& re);
   void fault_heal(const json& command, const json& re);
   void heal_all(const json& re);
   void converge(const json& command, const json& re);
@@ -79,6 +80,7 @@ class Nemesis {
   std::unique_ptr<RealStage> script_;
   std::optional<json> script_stop_;  // whom to answer when all is healed
   std::map<std::string, Tail> tails_;
+  std::vector<std::string> untracked_;  // prefixes of topics
   std::string tcp_profile_;
   std::string congestion_control_;
   std::int64_t lost_trace_events_ = 0;

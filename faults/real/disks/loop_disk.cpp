@@ -50,8 +50,9 @@ Result<LoopDisk> LoopDisk::mount(const std::filesystem::path& at) {
   return disk;
 }
 
+// By default, ext4 writes a replaced file back without an fsync, which other file systems do not.
 Status LoopDisk::mount_device() const {
-  if (::mount(device_path_.c_str(), at_.c_str(), "ext4", MS_NOATIME, "noinit_itable,discard") != 0) {
+  if (::mount(device_path_.c_str(), at_.c_str(), "ext4", MS_NOATIME, "noinit_itable,discard,noauto_da_alloc") != 0) {
     return fail_errno("mounting " + device_path_);
   }
   return {};

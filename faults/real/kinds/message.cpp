@@ -49,6 +49,7 @@ class MessageFault final : public Fault {
       return missed("a response cannot be duplicated on an ordered connection");
     }
     invoke();
+    const std::uint16_t port = params.listeners.empty() ? 0 : plan::listener_port(params.listeners.front());
     for (const plan::Cut& link : resolution.cuts) {
       const Status armed = world().messages()->arm({.id = step.id,
                                                     .api = params.api,
@@ -58,7 +59,8 @@ class MessageFault final : public Fault {
                                                     .action = params.action,
                                                     .by = params.by,
                                                     .skip = params.skip,
-                                                    .count = params.count.value_or(1)});
+                                                    .count = params.count.value_or(1),
+                                                    .port = port});
       if (!armed) return failed(armed.error().text);
     }
     after(planned_duration(), [this] {

@@ -4,11 +4,13 @@
 
 #include <algorithm>
 #include <array>
+#include <fstream>
 #include <memory>
 
 #include "broker/base/json.h"
 #include "faults/real/clock.h"
 #include "faults/real/messages/conversation.h"
+#include "faults/real/messages/fetch_tap.h"
 #include "faults/real/netns.h"
 
 namespace ordeal::nemesis {
@@ -22,8 +24,11 @@ constexpr std::size_t kOrderMax = 64 << 10;
 
 class Session {
  public:
-  Session(Fd client, Fd broker, const std::string& from, const Door& door, MessageRules& rules)
-      : sockets_{std::move(client), std::move(broker)}, talk_(from, door.node, door.protocol, rules) {}
+  Session(Fd client, Fd broker, const std::string& from, const Door& door, MessageRules& rules,
+          std::optional<FetchTap> tap)
+      : sockets_{std::move(client), std::move(broker)},
+        talk_(from, door.node, door.protocol, rules, door.broker.port),
+        tap_(std::move(tap)) {}
 
   pollfd polled(Side side, Instant now) const {
     const bool of_broker = side == Side::broker;
@@ -77,7 +82,9 @@ class Session {
       if (got < 0 && would_wait()) return;
       if (got < 0) return drop(side, now);
       if (got == 0) return talk_.ended(side, now);
-      talk_.received(side, ByteView(buffer).first(static_cast<std::size_t>(got)), now);
+      const ByteView bytes = ByteView(buffer).first(static_cast<std::size_t>(got));
+      if (tap_) tap_->received(side, bytes, nemesis::now());
+      talk_.received(side, bytes, now);
     }
     // Of a side that is not listened to only a reset can be seen.
     if (socket(side) && !talk_.hears(side) && connect_error(socket(side)) != 0) drop(side, now);
@@ -99,6 +106,7 @@ class Session {
 
   std::array<Fd, 2> sockets_;
   Conversation talk_;
+  std::optional<FetchTap> tap_;
   bool connecting_ = true;
   std::array<bool, 2> told_{};  // that nothing more comes
 };
@@ -150,7 +158,21 @@ class Carrier {
     send_at_once(broker);
     const auto host = hosts_.find(from.sin_addr.s_addr);
     const std::string name = host == hosts_.end() ? "?" : host->second;
-    sessions_.push_back(std::make_unique<Session>(std::move(client), std::move(broker), name, door, rules_));
+    std::optional<FetchTap> tap;
+    if (name.starts_with('n') && door.broker.port != plan::listener_port(plan::ListenerClass::control)) {
+      tap.emplace(tapped_, json{{"follower", name}, {"leader", door.node}, {"connection", ++tapped_connections_}});
+    }
+    sessions_.push_back(
+        std::make_unique<Session>(std::move(client), std::move(broker), name, door, rules_, std::move(tap)));
+  }
+
+  // A missing row would look like a violation, so the proxy exits if it cannot write one.
+  void tap(const json& order) {
+    tap_file_ = std::ofstream(order.at("file").get<std::string>());
+    tapped_ = {order.at("topic"), Uuid{order.at("id")}, [this](const json& row) {
+                 if (!(tap_file_ << row.dump() << std::endl)) ::_exit(1);
+               }};
+    if (!tap_file_) ::_exit(1);
   }
 
   void obey(Instant at) {
@@ -159,6 +181,7 @@ class Carrier {
     if (got <= 0) ::_exit(0);  // the nemesis has gone
     text.resize(static_cast<std::size_t>(got));
     const json order = parse_json(text);
+    if (order.contains("tap")) return tap(order["tap"]);
     if (order.contains("arm")) return rules_.arm(rule_from(order["arm"]));
     const std::string id = order.at("disarm");
     rules_.disarm(id);
@@ -174,6 +197,9 @@ class Carrier {
   std::vector<Door> doors_;
   std::map<std::uint32_t, std::string> hosts_;
   MessageRules rules_{[this](const json& what) { tell(what); }};
+  std::ofstream tap_file_;
+  TappedTopic tapped_;
+  std::uint64_t tapped_connections_ = 0;
   std::vector<std::unique_ptr<Session>> sessions_;
 };
 

@@ -2,7 +2,7 @@
 // message by message, under the rules it is told.
 //
 // Orders and what it tells are JSON objects, one a packet, over one socket pair:
-//   {"arm": rule}   {"disarm": id}      and back what MessageRules tells.
+//   {"arm": rule}   {"disarm": id}   {"tap": {"topic", "id", "file"}}   and back what MessageRules tells.
 #pragma once
 
 #include <map>

@@ -9,10 +9,10 @@ constexpr Duration kAnswerWithin = 5s;
 }
 
 Conversation::Conversation(const std::string& client, const std::string& broker, sim::Protocol protocol,
-                           MessageRules& rules)
+                           MessageRules& rules, std::uint16_t port)
     : rules_(rules),
-      requests_({client, broker, protocol, true}, rules, pending_, doubled_),
-      answers_({broker, client, protocol, false}, rules, pending_, doubled_) {}
+      requests_({client, broker, protocol, true, port}, rules, pending_, doubled_),
+      answers_({broker, client, protocol, false, port}, rules, pending_, doubled_) {}
 
 void Conversation::gone(Side side, Instant now) {
   lane_from(side).end(now);

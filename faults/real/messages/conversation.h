@@ -14,7 +14,8 @@ inline Side other(Side side) { return side == Side::client ? Side::broker : Side
 class Conversation {
  public:
   // Host names of the two ends.
-  Conversation(const std::string& client, const std::string& broker, sim::Protocol protocol, MessageRules& rules);
+  Conversation(const std::string& client, const std::string& broker, sim::Protocol protocol, MessageRules& rules,
+               std::uint16_t port);
   Conversation(const Conversation&) = delete;
   Conversation& operator=(const Conversation&) = delete;
 

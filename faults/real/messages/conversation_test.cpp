@@ -43,7 +43,7 @@ Bytes operator+(Bytes a, const Bytes& b) {
 struct Wire {
   std::vector<nlohmann::json> told;
   MessageRules rules{[this](const nlohmann::json& what) { told.push_back(what); }};
-  Conversation talk{"c1", "n2", sim::Protocol::kafka, rules};
+  Conversation talk{"c1", "n2", sim::Protocol::kafka, rules, 9092};
   Instant now{1s};
 
   void arm(MessageAction action, const std::string& api, bool of_reply = false, Duration by = {}) {
@@ -65,6 +65,16 @@ struct Wire {
   }
   nlohmann::json last() const { return told.empty() ? nlohmann::json() : told.back(); }
 };
+
+TEST_CASE("a rule for one listener leaves the others alone") {
+  Wire wire;
+  wire.rules.arm({.id = "other", .action = MessageAction::hold, .port = 9093});
+  wire.say(Side::client, request(kProduce, 1));
+  CHECK(wire.heard(Side::broker) == request(kProduce, 1));
+  wire.rules.arm({.id = "own", .action = MessageAction::hold, .port = 9092});
+  wire.say(Side::client, request(kProduce, 2));
+  CHECK(wire.heard(Side::broker).empty());
+}
 
 TEST_CASE("without a rule that fits, bytes pass as they came, in whatever pieces") {
   const Bytes stream = request(kEndTxn, 1) + request(kProduce, 2, 3000) + request(kEndTxn, 3, 0);

@@ -41,7 +41,7 @@ void Lane::begin(const sim::MessageId& message, ByteView) {
   if (lost_ || !muted_by_.empty()) return;
   swallow_ = swallows(message);
   if (swallow_) return;
-  const auto rule = rules_.strike(message, route_.from, route_.to);
+  const auto rule = rules_.strike(message, route_.from, route_.to, route_.port);
   if (!rule) return;
   Touched touched{rule->id, message.api, route_.from, route_.to};
   switch (rule->action) {

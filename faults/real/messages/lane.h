@@ -26,6 +26,7 @@ class Lane final : public sim::Framer::Sink {
     std::string to;
     sim::Protocol protocol = sim::Protocol::none;
     bool requests = false;
+    std::uint16_t port = 0;
   };
   Lane(Route route, MessageRules& rules, sim::PendingRequests& pending, Doubled& doubled);
 

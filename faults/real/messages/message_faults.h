@@ -29,6 +29,9 @@ class MessageFaults {
 
   Status arm(const MessageRule& rule) { return carrier_.send({{"arm", to_json(rule)}}); }
   Status disarm(const std::string& id) { return carrier_.send({{"disarm", id}}); }
+  Status tap(const std::string& topic, const Uuid& id, const std::string& file) {
+    return carrier_.send({{"tap", {{"topic", topic}, {"id", id.bytes}, {"file", file}}}});
+  }
   const Fd& told() const { return carrier_.control(); }  // readable: take() has something, or the process is gone
   Result<nlohmann::json> take() { return carrier_.receive(); }  // what MessageRules tells
 

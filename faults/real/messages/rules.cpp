@@ -31,7 +31,8 @@ json to_json(const MessageRule& rule) {
           {"action", static_cast<int>(rule.action)},
           {"by", rule.by.count()},
           {"skip", rule.skip},
-          {"count", rule.count}};
+          {"count", rule.count},
+          {"port", rule.port}};
 }
 
 MessageRule rule_from(const json& json) {
@@ -43,7 +44,8 @@ MessageRule rule_from(const json& json) {
           .action = static_cast<MessageAction>(json.at("action").get<int>()),
           .by = Duration(json.at("by").get<std::int64_t>()),
           .skip = json.at("skip"),
-          .count = json.at("count")};
+          .count = json.at("count"),
+          .port = json.at("port")};
 }
 
 void MessageRules::arm(MessageRule rule) {
@@ -57,9 +59,9 @@ void MessageRules::disarm(const std::string& id) {
 }
 
 std::optional<MessageRule> MessageRules::strike(const sim::MessageId& message, const std::string& from,
-                                                const std::string& to) {
+                                                const std::string& to, std::uint16_t port) {
   for (auto at = rules_.begin(); at != rules_.end(); ++at) {
-    if (!fits(*at, message, from, to)) continue;
+    if (!fits(*at, message, from, to) || (at->port != 0 && at->port != port)) continue;
     if (at->skip > 0) {
       --at->skip;
       continue;

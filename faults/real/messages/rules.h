@@ -29,6 +29,7 @@ struct MessageRule {
   Duration by{};
   std::uint64_t skip = 0;
   std::uint64_t count = 1;
+  std::uint16_t port = 0;  // of the broker's listener; 0: any
 };
 
 nlohmann::json to_json(const MessageRule& rule);
@@ -50,7 +51,8 @@ class MessageRules {
   void arm(MessageRule rule);
   void disarm(const std::string& id);  // what it holds is free from now on; `disarmed` follows through report()
   // The rule that acts on this message, if one does. What it delays, holds or doubles is settled later, once each.
-  std::optional<MessageRule> strike(const sim::MessageId& message, const std::string& from, const std::string& to);
+  std::optional<MessageRule> strike(const sim::MessageId& message, const std::string& from, const std::string& to,
+                                    std::uint16_t port);
   void settle(const Touched& message, Fate fate, Duration after);
   void closed(const std::string& id) { ++tallies_[id].closed; }  // a connection that the rule had made mute
   void report();  // says of each disarmed rule whose messages are settled that it is over

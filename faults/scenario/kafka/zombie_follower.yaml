@@ -18,6 +18,7 @@ script:
   - hold: {as: stale, api: Fetch, from: zombie, to: first, count: 1000}
   - cut: {from: zombie, to: zookeeper}  # while it is registered, the controller would send it the next election
   - {wait: "fenced(zombie)", message: the follower's session has expired}
+  - run: 1s  # a controller of 2.1.0 that loses its session while it handles that failure never registers again
   - cut: {from: first, to: zookeeper}
   - {wait: "isr(t/0) == {second} and leads(second, t/0)", message: the second replica leads alone}
   - release: short
