@@ -165,6 +165,9 @@ class ClassicGroupModel final : public Model {
 
   env::Task<wire::JoinGroupResponse> receive_join(Member* member, ErrorCode expected = ErrorCode::none) {
     auto response = co_await client_->receive(std::exchange(member->join, {}));
+    // Kafka may expire a new group between its first member's two requests, because it is still empty.
+    const bool may_expire = !client_->is_ordeal() && generation_ == 0 && !member->id.empty();
+    if (may_expire && response.error_code == ErrorCode::unknown_member_id) throw Inconclusive{};
     client_->expect(response.error_code, {expected}, kClassicRebalance, describe("JoinGroup", *member));
     member->id = response.member_id;
     co_return response;

@@ -84,6 +84,7 @@ env::Task<RemoteView::Topics> RemoteView::topics_of(NodeId node) {
 }
 
 // A broker's metadata can be ahead of its replicas. These accept a request only in their own leader epoch.
+// Kafka's coordinators describe their state at the high watermark, which is current once the latest offset is served.
 env::Task<Leaders> RemoteView::acting(Leaders leaders) {
   Leaders found;
   for (const NodeId node : nodes()) {
@@ -91,7 +92,8 @@ env::Task<Leaders> RemoteView::acting(Leaders leaders) {
     for (const auto& [at, leader] : leaders) {
       if (leader.node != node) continue;
       if (request.topics.empty() || request.topics.back().name != at.topic) request.topics.emplace_back(at.topic);
-      request.topics.back().partitions.push_back({at.partition, leader.epoch, wire::kEarliestTimestamp});
+      const auto timestamp = has_internal_prefix(at.topic) ? wire::kLatestTimestamp : wire::kEarliestTimestamp;
+      request.topics.back().partitions.push_back({at.partition, leader.epoch, timestamp});
     }
     if (request.topics.empty()) continue;
     const auto response = co_await call(node, std::move(request), 7);

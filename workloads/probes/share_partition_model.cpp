@@ -79,6 +79,7 @@ class SharePartitionModel final : public Model {
  private:
   struct Record {
     std::string value;
+    Offset batch_end = 0;
     bool is_settled = false;
     bool is_deleted = false;
     std::string holder;      // the member that acquired it last
@@ -125,7 +126,7 @@ class SharePartitionModel final : public Model {
     if (!records_.empty() && produced.base_offset != records_.rbegin()->first + 1)
       throw Inconclusive{};  // a late request
     for (Offset offset = produced.base_offset; const ProbeRecord& record : batch)
-      records_[offset++].value = record.value;
+      records_[offset++] = {record.value, produced.base_offset + size};
   }
 
   [[nodiscard]] Acknowledgements choose_acknowledgements(const Session& session, bool may_renew) const {
@@ -184,6 +185,9 @@ class SharePartitionModel final : public Model {
   void note_delivered(const Session& session, const ProbeRecord& delivered, std::int16_t count, Instant sent) {
     if (delivered.offset > records_.rbegin()->first) throw Inconclusive{};  // a late request of an earlier model
     const std::string what = fmt::format("offset {} was delivered", delivered.offset);
+    // Kafka may deliver the deleted records of the batch that contains the log start offset.
+    const bool has_batch = records_.contains(delivered.offset) && records_.at(delivered.offset).batch_end > log_start_;
+    if (delivered.offset < log_start_ && has_batch && !client_->is_ordeal()) throw Inconclusive{};
     require(delivered.offset >= std::max(log_start_, records_.begin()->first), kShareDelivery,
             what + " from before the start");
     Record& record = records_.at(delivered.offset);
