@@ -84,6 +84,7 @@ nav:
       - evidence/benchmarks.md
       - evidence/default-trials.md
       - evidence/known-bugs.md
+      - evidence/findings.md
       - evidence/kafka-bugs.md
       - evidence/ground-truth.md
       - evidence/simulation.md

@@ -10,7 +10,8 @@ from ordeal.situations import catalog, rounds, settings
 from ordeal.situations.cluster import Partition, Roles
 from ordeal.situations.outcomes import FILE, Journal, Violation
 from ordeal.situations.replication.model import PartitionModel
-from ordeal.trial import options, situation_verdict
+from ordeal.situations.replication.wire import WireModel
+from ordeal.trial import availability, options, situation_verdict
 
 
 def resolve(*words):
@@ -44,7 +45,7 @@ def test_these_trials_keep_the_plan_mixed(words):
         ("situations: []", "", "situations: a list of names is expected"),
         ("situations: [all]\nsteps: []", "", "cannot have `steps` or `random`"),
         ("situations: [all]\ncluster: {config: {offsets.retention.minutes: 1}}", "", "the setting offsets.retention.minutes"),
-        ("situations: [all]", "--target external --bootstrap localhost:1", "they need brokers that the trial starts"),
+        ("situations: [probes]", "--target external --bootstrap localhost:1", "none of its situations is supported"),
         ("situations: [all]", "--until-checked", "not supported with --until-checked"),
         ("situations: [all]", "--accept KAFKA-14402,KAFKA-1435", "did you mean KAFKA-14359"),
         ("steps: []", "--accept KAFKA-14359", "--accept applies to situations"),
@@ -60,7 +61,7 @@ def test_bad_usage_is_rejected_with_its_cause(tmp_path, plan, words, message):
 def test_a_plan_selects_situations_by_name_or_area():
     assert set(catalog.select(["offsets", "late-write"])) == {*catalog.AREAS["replication"], *catalog.AREAS["offsets"], "late-write"}
     assert catalog.select(["all"]) == catalog.DESCRIPTIONS and len(set(catalog.NAMES)) == len(catalog.NAMES)
-    assert {name for names in (rounds.OF_LINKS | rounds.OF_PROCESSES).values() for name in names} <= set(catalog.DESCRIPTIONS)
+    assert {name for names in rounds.ALL.values() for name in names} <= set(catalog.DESCRIPTIONS)
 
 
 def test_kafka_gets_shorter_timers_unless_one_is_given():
@@ -89,7 +90,7 @@ def checked(directory, accepted=()):
 def test_a_situation_that_was_not_reached_is_listed_with_its_reason(tmp_path):
     record(tmp_path)
     verdict = checked(tmp_path)
-    assert verdict["verdict"] == "pass" and situation_verdict.reached_line(verdict) == "reached 1 of 16 situations"
+    assert verdict["verdict"] == "pass" and situation_verdict.reached_line(verdict) == "reached 1 of 18 situations"
     assert [row["why"] for row in verdict["situations"] if row["name"] == "retried-commit"] == ["the trial ended"]
 
 
@@ -154,6 +155,16 @@ def test_a_corrupt_line_is_reported_with_its_place(tmp_path, line):
     assert raised.value.code == HARNESS and f"{FILE}:2:" in raised.value.message
 
 
+@pytest.mark.parametrize(
+    ("begin_s", "heal_s", "converged_s", "is_noted"), [(1, 24, 24, True), (1, 24, 25, False), (1, 0, 0, False), (41, 50, 50, True)]
+)
+def test_an_outage_that_outlasts_the_faults_is_noted(begin_s, heal_s, converged_s, is_noted):
+    outage = {"of": "deliveries", "partition": "t/0", "from_ns": 10**9, "to_ns": 40 * 10**9, "faults": ["f1"]}
+    fault = {"begin_ns": begin_s * 10**9, "heal_ns": heal_s * 10**9, "converged_ns": converged_s * 10**9}
+    notes = availability.stalls({"outages": [outage]}, [fault])
+    assert ["t/0 delivered no record" in note for note in notes] == [True] * is_noted
+
+
 def observe(*observations):
     """Returns the violated property, or else the situations that were recognized."""
     reached = set()
@@ -195,3 +206,48 @@ LATER = time.monotonic_ns() + 10**15
 )
 def test_the_model_of_a_partition(observations, outcome):
     assert observe(*observations) == outcome
+
+
+def fetch(offset, epoch=1, last_epoch=1, connection=1, t=1):
+    return lambda wire: wire.on_fetch(2, {"t": t, "epoch": epoch, "offset": offset, "last_epoch": last_epoch, "connection": connection})
+
+
+def response(offset, high_watermark, last_epoch=-1, follower=2, leader=1, t=2):
+    row = {"t": t, "epoch": 1, "offset": offset, "last_epoch": last_epoch, "connection": 1, "high_watermark": high_watermark}
+    return lambda wire: wire.on_response(follower, leader, row)
+
+
+def acknowledgement(offset):
+    return lambda wire: wire.on_acknowledged(1, offset, 2)
+
+
+@pytest.mark.parametrize(
+    ("messages", "outcome"),
+    [
+        ([fetch(5), acknowledgement(4)], ""),
+        ([fetch(4), acknowledgement(4)], "early-acknowledgement"),
+        ([response(5, 5, follower=1, leader=2), acknowledgement(4)], ""),  # a retry at the next leader
+        ([response(0, 0, last_epoch=1)], ""),
+        ([response(0, 0, last_epoch=2)], "unfenced-fetch"),
+        ([fetch(7), response(7, 5), fetch(5, epoch=2, connection=2)], ""),
+        ([fetch(7), response(7, 5), fetch(4, epoch=2, connection=2)], "committed-truncation"),
+        ([fetch(7), response(7, 5), fetch(4)], "committed-truncation"),
+        ([fetch(7), response(7, 5), fetch(4, connection=2)], ""),  # a delayed request
+        ([fetch(4), response(5, 5, follower=3)], "incomplete-isr"),
+        ([fetch(4), response(5, 5, follower=3, t=10)], ""),  # it may have left the ISR before that
+        ([fetch(9, last_epoch=0), response(5, 5, follower=3)], "incomplete-isr"),
+        ([fetch(5), response(5, 5, follower=3), fetch(0, epoch=2, t=9)], "incomplete-isr"),
+        ([fetch(5), response(5, 5, follower=3), fetch(0, epoch=2, t=10)], ""),  # it may have been reassigned since
+    ],
+)
+def test_the_fetches_of_a_follower_that_is_in_the_isr_at_time_10(messages, outcome):
+    model = PartitionModel(Partition("t", 0), print)
+    model.on_read(1, 4, "a", 1)
+    wire = WireModel(model, reassigned=False)
+    try:
+        for message in messages:
+            message(wire)
+        found = wire.incomplete([2], 10) and "incomplete-isr"
+    except Violation as violation:
+        found = violation.property
+    assert found == outcome

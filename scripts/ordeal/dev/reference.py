@@ -10,6 +10,7 @@ from ordeal import paths
 from ordeal.app import properties as app_properties
 from ordeal.config import catalog
 from ordeal.situations import catalog as situations
+from ordeal.situations import guest
 from ordeal.situations import settings as situation_settings
 from ordeal.situations.outcomes import KNOWN_DEFECTS
 from ordeal.trial import situation_verdict
@@ -128,6 +129,7 @@ def pages(commands: list[Command]) -> dict[Path, str]:
         "areas": _property_areas(),
         "allowances": catalog.printed_table("ordeal-check", "--allowances"),
         "situations": situations,
+        "guest_situations": guest.SITUATIONS,
         "situation_settings": situation_settings,
         "situation_properties": situation_verdict.PROPERTIES,
         "known_defects": KNOWN_DEFECTS,

@@ -2,13 +2,13 @@
 
 from collections.abc import Callable, Iterable
 
-from ordeal.situations import probes, rounds
+from ordeal.situations import faults, probes, rounds
 from ordeal.situations.episode import TOPIC_PREFIX, Episode
-from ordeal.situations.episodes import cleanup, idempotence, membership, offsets, readers, share_groups, transactions
+from ordeal.situations.episodes import cleanup, idempotence, membership, offsets, readers, share_groups, topics, transactions
 from ordeal.situations.replication import model
 
 _AREAS = {"readers": readers, "idempotence": idempotence, "cleanup": cleanup, "transactions": transactions, "offsets": offsets,
-          "membership": membership, "share-groups": share_groups}  # fmt: skip
+          "membership": membership, "share-groups": share_groups, "topics": topics}  # fmt: skip
 
 
 def name_of(function: Callable[..., None]) -> str:
@@ -22,8 +22,10 @@ AREAS = {
     "probes": probes.SITUATIONS,
 }
 DESCRIPTIONS = {name: text for area in AREAS.values() for name, text in area.items()}
-ROUNDS = {name_of(one): str(one.__doc__) for one in rounds.OF_LINKS | rounds.OF_PROCESSES}
+ROUNDS = {name_of(one): str(one.__doc__) for one in rounds.ALL}
+FAULTS = faults.ALL
 PREFIXES = (TOPIC_PREFIX, probes.PREFIX, "probe.")  # of all their topics, groups and transactional ids
+RECREATED = [f"{TOPIC_PREFIX}{name}." for name in AREAS["topics"]]  # the prefixes of topics whose leader epochs begin again
 NAMES = ("all", *AREAS, *DESCRIPTIONS)
 
 

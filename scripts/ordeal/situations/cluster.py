@@ -2,6 +2,7 @@
 
 import contextlib
 import random
+import socket
 import threading
 import time
 from collections import Counter, defaultdict
@@ -20,7 +21,7 @@ TIMEOUT_S = 20  # longer than any pause, so that a request is almost never left 
 METADATA_AGE_S = 0.03
 # Later versions replace topic names by ids, batch their keys, or select version 2 of the transaction protocol.
 NEWEST = {"Produce": 11, "Fetch": 12, "OffsetCommit": 9, "OffsetFetch": 7, "FindCoordinator": 3, "AddPartitionsToTxn": 3, "EndTxn": 4,
-          "TxnOffsetCommit": 4, "InitProducerId": 5, "LeaveGroup": 2, "ApiVersions": 3, "ListOffsets": 7}  # fmt: skip
+          "TxnOffsetCommit": 4, "InitProducerId": 5, "LeaveGroup": 2, "ApiVersions": 3, "ListOffsets": 7, "DeleteTopics": 5}  # fmt: skip
 
 
 class Partition(NamedTuple):
@@ -41,12 +42,20 @@ class Roles(NamedTuple):
 class Cluster:
     """It is thread-safe. The director and its rounds record here what they do to the brokers."""
 
-    def __init__(self, brokers: Mapping[int, Endpoint], dial: Dial, time_scale: int, replication_port: int = 0):
+    def __init__(
+        self, brokers: Mapping[int, Endpoint], dial: Dial, time_scale: int, replication_port: int = 0, has_metadata_log: bool = True
+    ):
+        self.has_metadata_log = has_metadata_log  # which each broker applies in order, before it serves clients
         self.nodes = sorted(brokers)
         self.time_scale = time_scale  # the factor by which this broker's timeouts are longer than those of Ordeal's
         self.absent: frozenset[int] = frozenset()  # down, paused or isolated, so their metadata may be stale
         self.failures_begun = self.failures_ended = 0
         self.restarts: Counter[int] = Counter()
+        self.guest_prefix = ""  # on a cluster that the trial does not control: the prefix of everything that may be changed
+        self.created: set[str] = set()  # the topics whose creation was requested
+        self.outages = 0  # of all brokers at once
+        self.failing_controller = 0  # the active controller, shortly before it is isolated
+        self.are_verifications_late = False
         self.transactions = 0  # that the episodes have ended
         self.calm_since: float | None = None  # when the cluster had recovered from the last fault of the trial
         self.faults_over = threading.Event()
@@ -57,6 +66,7 @@ class Cluster:
         self._idle: dict[Endpoint, list[Connection]] = defaultdict(list)
         self._topics: dict[str, dict[int, Roles]] = defaultdict(dict)
         self._refreshed: dict[str, float] = defaultdict(float)
+        self._deleted_ids: set[str] = set()
         self._controller = self.nodes[0]
         self._lock = threading.Lock()
         self._apis = offered_apis(lambda: dial(brokers[self.nodes[0]], TIMEOUT_S), f"broker n{self.nodes[0]}")
@@ -69,9 +79,9 @@ class Cluster:
             self._disconnect(endpoint)
 
     def watch_failures(self) -> Callable[[], bool]:
-        """Returns a function that reports whether any broker has been down, paused or isolated at some time since now."""
+        """Returns a function that reports whether any broker may have been down, paused or isolated since now."""
         ended = self.failures_ended
-        return lambda: self.failures_begun > ended
+        return lambda: bool(self.guest_prefix) or self.failures_begun > ended
 
     @contextlib.contextmanager
     def failing(self, *absent: int) -> Iterator[None]:
@@ -98,7 +108,8 @@ class Cluster:
 
     def call(self, node: int, name: str, request: codec.Values, version: int | None = None, as_broker: bool = False) -> codec.Values:
         """Sends one request. A failed connection gives a response that has only the error NETWORK_EXCEPTION."""
-        self.need(name)
+        if version is None:
+            self.need(name)
         if self.closed.is_set():
             raise NotReached("the trial ended")
         if node not in self.brokers:
@@ -110,7 +121,7 @@ class Cluster:
             connection = self._idle[endpoint].pop() if self._idle[endpoint] else None
         try:
             with contextlib.ExitStack() as on_error:
-                connection = connection or Connection(self._dial(endpoint, TIMEOUT_S))
+                connection = connection or self._connect(endpoint)
                 on_error.callback(connection.close)
                 connection.send(api, version, body)
                 response = connection.receive(TIMEOUT_S * self.time_scale)
@@ -123,6 +134,14 @@ class Cluster:
         with self._lock:
             self._idle[endpoint].append(connection)
         return response
+
+    def _connect(self, endpoint: Endpoint) -> Connection:
+        """A machine that has lost power closes no connection, but resets it at the next keepalive."""
+        sock = self._dial(endpoint, TIMEOUT_S)
+        sock.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
+        for option, value in ((socket.TCP_KEEPIDLE, 1), (socket.TCP_KEEPINTVL, 1), (socket.TCP_KEEPCNT, 127)):
+            sock.setsockopt(socket.IPPROTO_TCP, option, value)
+        return Connection(sock)
 
     def _disconnect(self, endpoint: Endpoint) -> None:
         with self._lock:
@@ -137,13 +156,33 @@ class Cluster:
         """With ZooKeeper, only the controller takes administrative requests. Other brokers forward them, and name any node."""
         return self.any_node() if self._controller in self.absent or self._controller not in self.brokers else self._controller
 
+    def active_controller(self) -> int:
+        if self.has_metadata_log and self.version("DescribeQuorum") >= 0:
+            request = {"Topics": [{"TopicName": "__cluster_metadata", "Partitions": [{"PartitionIndex": 0}]}]}
+            for topic in self.call(self.any_node(), "DescribeQuorum", request).get("Topics", ()):
+                if (leader := int(topic["Partitions"][0]["LeaderId"])) > 0:
+                    return leader
+        return self.controller()
+
+    def lists(self, node: int, topic: str) -> bool | None:
+        """Whether the topic exists according to one broker. Clients ignore a response without brokers, so that gives None."""
+        response = self.call(node, "Metadata", {"Topics": [{"Name": topic}], "AllowAutoTopicCreation": False})
+        errors = [row["ErrorCode"] for row in response.get("Topics", ()) if response["Brokers"]]
+        return False if errors == [Error.UNKNOWN_TOPIC_OR_PARTITION] else errors == [0] or None
+
+    def forget_topic(self, topic: str) -> None:
+        """The topic was deleted, but an absent broker may still list it."""
+        with self._lock:
+            self._deleted_ids.add(self.topic_ids.pop(topic))
+            del self._topics[topic]
+
     def metadata(self, node: int, topic: str) -> dict[int, Roles]:
         """Returns the roles in each partition according to one broker."""
         names = [{"Name": topic}] if self.version("Metadata") >= 4 else None  # an older version would create the topic
         response = self.call(node, "Metadata", {"Topics": names, "AllowAutoTopicCreation": False})
         self._controller = response.get("ControllerId", self._controller)
         for row in response.get("Topics", ()):
-            if row["Name"] == topic and row["Partitions"]:
+            if row["Name"] == topic and row["Partitions"] and row.get("TopicId") not in self._deleted_ids:
                 self.topic_ids[topic] = row.get("TopicId", "")
                 return {
                     one["PartitionIndex"]: Roles(one["LeaderId"], one.get("LeaderEpoch", -1), one["ReplicaNodes"], one["IsrNodes"])
@@ -171,6 +210,7 @@ class Cluster:
 
     def reassign(self, replicas: Mapping[Partition, Sequence[int] | None]) -> None:
         """None cancels a reassignment. The metadata shows whether a request has taken effect."""
+        assert all(at.topic.startswith(self.guest_prefix) for at in replicas)
         rows = _by_topic((at, {"PartitionIndex": at.number, "Replicas": nodes and list(nodes)}) for at, nodes in replicas.items())
         topics = [{"Name": topic, "Partitions": partitions} for topic, partitions in rows.items()]
         self.call(self.controller(), "AlterPartitionReassignments", {"TimeoutMs": 1000 * self.time_scale, "Topics": topics})

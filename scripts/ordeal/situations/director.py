@@ -10,13 +10,15 @@ from collections import Counter
 from collections.abc import Callable, Collection
 
 from ordeal.kafka.primitives import Malformed
-from ordeal.situations import catalog
+from ordeal.situations import catalog, guest
 from ordeal.situations.cluster import Cluster
 from ordeal.situations.episode import ELECTION, QUIET, RESTART, STALL_S, TOPIC_PREFIX, Episode
+from ordeal.situations.faults import MESSAGE, Injector
 from ordeal.situations.outcomes import Journal, NoRace, NotReached, Unsupported, Violation
+from ordeal.situations.replication import wire
+from ordeal.situations.replication.inspection import Inspection
 from ordeal.situations.replication.walk import WRITERS, Walk
-from ordeal.situations.rounds import OF_LINKS, OF_PROCESSES, Rounds, TimeIsUp
-from ordeal.testbed.nemesis import Nemesis
+from ordeal.situations.rounds import Rounds, TimeIsUp
 
 SERVED_SHARE = 0.6  # of the time, at least, the workload's writes are acknowledged
 CALM_START_S = 4  # in which most episodes complete once
@@ -35,8 +37,9 @@ class Director:
         self._recovered = threading.Event()
         self._error: Exception | None = None
 
-    def start(self, situations: Collection[str], nemesis: Nemesis, servers: list[int]) -> None:
-        self._faulting.append(self._thread(self._inject, nemesis, servers))
+    def start(self, situations: Collection[str], injector: Injector, servers: list[int]) -> None:
+        if not self._cluster.guest_prefix:
+            self._faulting.append(self._thread(self._inject, injector, servers))
         self._finishing += [self._thread(self._pursue, name) for name in situations if name in catalog.EPISODES]
 
     def stop_faults(self) -> bool:
@@ -85,14 +88,15 @@ class Director:
     def _pursue(self, situation: str) -> None:
         """Repeats the situation in each variation, and once more after the last fault, when nothing can clear a stall."""
         cluster, chance = self._cluster, random.Random(f"{self._seed} {situation}")
-        variations = itertools.cycle((QUIET, *chance.sample((ELECTION, RESTART), 2)))
+        variations = itertools.cycle((QUIET, ELECTION) if cluster.guest_prefix else (QUIET, *chance.sample((ELECTION, RESTART), 2)))
+        prefix, topics_max = (cluster.guest_prefix, guest.TOPICS_MAX) if cluster.guest_prefix else (TOPIC_PREFIX, TOPICS_MAX)
         versions = itertools.cycle(chance.sample((1, 2), 2) if cluster.features.get("transaction.version", 0) >= 2 else (1,))
         topic, topics, rest_s = "", 0, chance.uniform(0, 1)
         for number in itertools.count(1):
-            is_last = topics >= TOPICS_MAX or cluster.faults_over.wait(rest_s * cluster.time_scale)
+            is_last = topics >= topics_max or cluster.faults_over.wait(rest_s * cluster.time_scale)
             if is_last:
                 self._recovered.wait()
-            name, variation = f"{TOPIC_PREFIX}{situation}.{number}", QUIET if is_last else next(variations)
+            name, variation = f"{prefix}{situation}.{number}", QUIET if is_last else next(variations)
             episode = Episode(cluster, name, self._seed, variation, next(versions))
             episode.reusable_topic = topic
             ended = self._attempt(situation, episode, functools.partial(catalog.EPISODES[situation], episode))
@@ -125,19 +129,20 @@ class Director:
         if self._walk:
             self._attempt("replicas-compared", self._walk.episode, self._walk.compare_replicas)
 
-    def _inject(self, nemesis: Nemesis, servers: list[int]) -> None:
+    def _inject(self, injector: Injector, servers: list[int]) -> None:
         try:
             walk = self._walk = Walk(Episode(self._cluster, f"{TOPIC_PREFIX}replication", self._seed), self._journal)
-            inspected = self._cluster.nodes if walk.followers_report_log_ends() else []
+            if MESSAGE in injector.verbs:
+                walk.tap_fetches(injector.nemesis, self._journal.run / wire.FILE)
         except (NotReached, Violation) as reason:
             self._journal.record_missed("replicas-compared", str(reason))
             return
-        loops: list[Callable[[], float]] = [walk.elect, *(functools.partial(walk.inspect_logs, node) for node in inspected)]
+        loops: list[Callable[[], float]] = [walk.elect, *Inspection(walk).loops()]
         for node in self._cluster.nodes:
             loops += [functools.partial(walk.read, node), *(functools.partial(walk.write, node, acks) for acks in (1, *[-1] * WRITERS))]
         self._faulting += [self._thread(self._repeat, loop) for loop in loops]
         with contextlib.suppress(TimeIsUp):
-            self._run_rounds(Rounds(nemesis, self._cluster, walk, self._seed, servers), walk)
+            self._run_rounds(Rounds(injector, self._cluster, walk, self._seed, servers), walk)
 
     def _repeat(self, step: Callable[[], float]) -> None:
         delay_s = 0.0
@@ -147,7 +152,7 @@ class Director:
 
     def _run_rounds(self, rounds: Rounds, walk: Walk) -> None:
         """Takes the round that has run least, and counts it as behind if one of its situations has not been reached."""
-        available, chance = OF_PROCESSES | (OF_LINKS if len(self._cluster.nodes) > 2 else {}), random.Random(self._seed)
+        available, chance = rounds.available, random.Random(self._seed)
         runs: Counter[Callable[[Rounds], None]] = Counter()
         rounds.wait(CALM_START_S)
         while True:
@@ -157,9 +162,9 @@ class Director:
             self.round = catalog.name_of(chosen)
             self._journal.record_round(self.round)
             with contextlib.suppress(NotReached):  # a broker did not respond, and the round has healed its faults
-                walk.steady = False
-                chosen(rounds)
-                self.round, walk.steady = "recovery", True
+                with walk.moving():
+                    chosen(rounds)
+                self.round = "recovery"
                 rounds.recover()
             deadline = time.monotonic() + REST_MAX_S * self._cluster.time_scale
             while self.served_share < SERVED_SHARE and time.monotonic() < deadline:

@@ -179,6 +179,7 @@ class Episode:
             "Assignments": [{"PartitionIndex": number, "BrokerIds": list(nodes)} for number, nodes in enumerate(assignments)],
             "Configs": [{"Name": name, "Value": str(value)} for name, value in configs.items()],
         }
+        self.cluster.created.add(self.name)
         reply = self.call(None, "CreateTopics", {"Topics": [topic], "timeoutMs": 2000 * self.cluster.time_scale}, f"create {self.name}")
         if reply.error != Error.TOPIC_ALREADY_EXISTS:
             reply.ok()
@@ -201,7 +202,9 @@ class Episode:
 
     def vary(self, *candidates: Partition | Coordinator) -> None:
         """Marks a point where a failover must make no difference."""
-        if self.variation != QUIET and len(self.cluster.nodes) > 1 and (self.cluster.elects or not self.cluster.faults_over.is_set()):
+        candidates = tuple(one for one in candidates if isinstance(one, Partition) or not self.cluster.guest_prefix)
+        can_fail_over = len(self.cluster.nodes) > 1 and (self.cluster.elects or not self.cluster.faults_over.is_set())
+        if self.variation != QUIET and candidates and can_fail_over:
             self.cluster.in_use[self.name] = set(map(self.partition_of, candidates))
             self.failover(self.random.choice(candidates))
 

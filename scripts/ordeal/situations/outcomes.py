@@ -19,6 +19,7 @@ KNOWN_DEFECTS = {
     "KAFKA-9338": "the leader epoch is not checked for fetches within a session (fixed in 2.5)",
     "KAFKA-12890": "a group waits forever for a member that never sends SyncGroup",
     DIVERGENCE: "a replica that is away while a tombstone or a transaction marker is compacted away never learns of it",
+    "compacted-epoch": "a replica that has copied a compacted log reports too late an end for an epoch, so followers may not truncate",
     "producer-snapshot": "a restarted broker knows only the last batch of each producer, and rejects the retry of an earlier one",
 }
 # Any episode with a transaction can meet this defect, so the coordinator's log identifies it.
@@ -75,7 +76,7 @@ class Journal:
     def __init__(self, run: Path, catalog: Mapping[str, str], accepted: Collection[str]):
         self.reached: Counter[str] = Counter()
         self.alarm = ""  # the first violation that is not an accepted defect
-        self._file, self._accepted = run / FILE, accepted
+        self.run, self._accepted = run, accepted
         self._lock = threading.Lock()
         self._append("start", schema=1, situations=catalog)
 
@@ -89,7 +90,7 @@ class Journal:
     def record_violation(self, situation: str, prefix: str, violation: Violation, since_ns: int, steps: Sequence[str]) -> None:
         """`prefix` is that of the transactional ids that were in use."""
         self.reached[situation] += 1
-        if violation.property in OF_SKIPPED_MARKER and any(one.startswith(prefix) for one in without_markers(self._file.parent)):
+        if violation.property in OF_SKIPPED_MARKER and any(one.startswith(prefix) for one in without_markers(self.run)):
             violation.defect = SKIPPED_MARKER
         if violation.defect not in self._accepted:
             self.alarm = self.alarm or f"{violation.property}: {violation}"
@@ -103,5 +104,5 @@ class Journal:
         self._append("end")
 
     def _append(self, event: str, **fields: object) -> None:
-        with self._lock, self._file.open("a") as out:
+        with self._lock, (self.run / FILE).open("a") as out:
             out.write(json.dumps({"t": time.monotonic_ns(), "event": event, **fields}) + "\n")

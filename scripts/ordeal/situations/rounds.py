@@ -2,26 +2,17 @@
 
 import contextlib
 import itertools
-import os
 import random
 import time
-from collections.abc import Callable, Iterator, Mapping
-from typing import Any
+from collections.abc import Callable, Iterator
 
 from ordeal.config import catalog, plans
 from ordeal.situations.cluster import Cluster
+from ordeal.situations.faults import MESSAGE, POWER_CUT, Fault, Injector, hosts, messages, of_links, of_processes, partition
 from ordeal.situations.replication.walk import Walk
-from ordeal.testbed.nemesis import Nemesis
 
-Fault = dict[str, Any]  # a step of a plan
-FAULTS = ("net.delay", "net.loss", "net.partition", "net.simplex", "proc.kill", "proc.pause", "proc.restart")
-COMMAND_S = 300
 EVICTION_S = 5
 RECOVERY_S = 15
-
-
-def can_delay_links() -> bool:
-    return os.access("/dev/net/tun", os.R_OK | os.W_OK)
 
 
 class TimeIsUp(Exception):
@@ -29,10 +20,11 @@ class TimeIsUp(Exception):
 
 
 class Rounds:
-    def __init__(self, nemesis: Nemesis, cluster: Cluster, walk: Walk, seed: int, servers: list[int]):
-        self._nemesis, self._cluster, self._walk, self._servers = nemesis, cluster, walk, servers
+    def __init__(self, injector: Injector, cluster: Cluster, walk: Walk, seed: int, servers: list[int]):
+        self._injector, self._cluster, self._walk, self._servers = injector, cluster, walk, servers
         self._random = random.Random(seed)
-        self._ids = itertools.count(1)
+        self._outages = itertools.cycle([verb for verb in (POWER_CUT, POWER_CUT, "proc.kill") if verb in injector.verbs])
+        self.available = OF_PROCESSES if len(cluster.nodes) < 3 else ALL if MESSAGE in injector.verbs else OF_LINKS | OF_PROCESSES
         self._victims = itertools.cycle(self._random.sample(cluster.nodes, len(cluster.nodes)))
         self._mixed = plans.parse(catalog.plan_text("mixed").encode(), "mixed").fields["random"]["choose"]
 
@@ -42,16 +34,21 @@ class Rounds:
             self.wait(3)
 
     def lossy_links(self) -> None:
-        """Packets between the brokers are lost, so that messages on one connection overtake those on another."""
-        loss = {"do": "net.loss", "on": _hosts(self._cluster.nodes), "params": {"percent": 8, "listeners": ["replication"]}}
-        with self._faults(*[loss] * can_delay_links()):
-            self.wait(2.5)
+        """Packets between the brokers are lost and verifications of transactions are late, so that messages overtake each other."""
+        nodes = self._cluster.nodes
+        loss = {"do": "net.loss", "on": hosts(nodes), "params": {"percent": 8, "listeners": ["replication"]}}
+        with self._faults(self._late("AddPartitionsToTxn", nodes, nodes, 700, reply=True)):
+            self._cluster.are_verifications_late = True
+            self.wait(1.5)
+            self._cluster.are_verifications_late = False
+            with self._faults(loss):
+                self.wait(2.5)
 
     def broken_links(self) -> None:
         """One link after another stops replicating, but all brokers stay in the ISR."""
         for _ in range(2):
             for one, other in itertools.combinations(self._random.sample(self._cluster.nodes, 3), 2):
-                with self._faults(_partition([one], [other], "replication")):
+                with self._faults(partition([one], [other], "replication")):
                     self.wait(self._random.uniform(0.2, 0.6))
 
     def stale_metadata(self) -> None:
@@ -61,14 +58,14 @@ class Rounds:
             self.wait(0.3)
             with self._absent(node, self._isolation(node, "control")):
                 self.wait(2.5)
-                self._walk.inspect_metadata(node)
+                self._walk.note_missed_epochs(node)
             self.wait(1)
 
     def slow_metadata(self) -> None:
         """A broker learns of elections and ISR changes later than the others."""
         node = next(self._victims)
         others = [server for server in self._servers if server != node]
-        with self._slow_replication(), self._faults(*self._delay(others, [node], self._random.choice((200, 400)), "control")):
+        with self._slow_replication(), self._faults(self._delay(others, [node], self._random.choice((200, 400)), "control")):
             self.wait(2.5)
 
     def crash(self) -> None:
@@ -84,17 +81,62 @@ class Rounds:
         self._fail_process("proc.pause", 0.5)
 
     def crash_of_all(self) -> None:
-        """All brokers are killed while one of them is behind, so that every state must come from disk. They rejoin over slow links."""
+        """All brokers lose power or are killed while one of them is behind, so that every state must come from disk. They rejoin slowly."""
         node, nodes = next(self._victims), self._cluster.nodes
         with contextlib.ExitStack() as slowed, contextlib.ExitStack() as behind:
             if len(nodes) > 2:
                 behind.enter_context(self._absent(node, self._isolation(node, "control", "replication")))
                 self.wait(0.4)
-            with self._cluster.failing(), self._faults(_of_processes("proc.kill", _hosts(nodes))):
+            with self._cluster.failing(), self._faults(of_processes(next(self._outages), hosts(nodes))):
+                self._cluster.outages += 1
                 behind.close()
-                slowed.enter_context(self._slow_replication())
+                if len(peers := self._peers(node)) > 1:
+                    late = self._late("Fetch", peers, [node], 600, reply=True), self._late("Fetch", peers, peers, 600)
+                    slowed.enter_context(self._faults(*late))
             self._cluster.restarts.update(nodes)
             self.wait(2)
+
+    def late_responses(self) -> None:
+        """A deposed leader is elected again while its successor's response is on the way."""
+        first, second = self._random.sample(self._cluster.nodes, 2)
+        with self._replaced_with_tail(first, second, self._late("Fetch", [second], [first], 800, reply=True)):
+            for returned in range(1, 5):
+                self._walk.choose_leaders(*[first] * returned, *[second] * (4 - returned))
+                self.wait(0.35)
+            self._walk.choose_leaders()
+            self.wait(1)
+
+    def late_fetches(self) -> None:
+        """A follower copies an uncommitted tail. Its fetches then arrive late, while the leader is replaced and may return."""
+        first, second, late = self._random.sample(self._cluster.nodes, 3)
+        with self._replaced_with_tail(first, second, self._late("Fetch", [late], self._peers(late), 1200)):
+            self._walk.choose_leaders(first, second)
+            self.wait(1.5)
+
+    def late_isr_change(self) -> None:
+        """A leader's request to add a replica to the ISR reaches the controller when one of the two is behind, and others may lead."""
+        controller = self._cluster.active_controller()
+        leader, joiner = self._random.sample(self._peers(controller), 2)
+        held = [messages(api, [leader], self._servers, "hold") for api in ("AlterPartition", "alter_partition")]
+        late = self._late("Fetch", self._cluster.nodes, [self._random.choice((leader, joiner))], 900, reply=True)
+        with self._cluster.failing(leader), contextlib.ExitStack() as behind, contextlib.ExitStack() as holding:
+            with self._absent(joiner, self._isolation(joiner, "control")):
+                holding.enter_context(self._faults(*held))
+            self.wait(0.6)
+            behind.enter_context(self._faults(late))
+            self.wait(2)
+            holding.close()
+            self.wait(0.5)
+
+    def controller_failure(self) -> None:
+        """The controller's responses to deletions are lost, and then it is isolated."""
+        controller = self._cluster.active_controller()
+        with self._faults(messages("delete_topics", [controller], self._peers(controller), "drop", reply=True)):
+            self._cluster.failing_controller = controller
+            self.wait(0.8)
+            self._cluster.failing_controller = 0
+        with self._absent(controller, self._isolation(controller, "control")):
+            self.wait(0.3)
 
     def successive_failures(self) -> None:
         """A broker returns but cannot catch up, and then another one fails."""
@@ -112,7 +154,7 @@ class Rounds:
         with self._cluster.failing(), contextlib.ExitStack() as active:
             for choice in choices:
                 fault = {key: choice[key] for key in ("do", "on", "params") if key in choice}
-                fault = _of_processes(fault["do"], fault["on"]) if fault["do"].startswith("proc.") else fault
+                fault = of_processes(fault["do"], fault["on"]) if fault["do"].startswith("proc.") else fault
                 active.enter_context(self._faults(fault | {"seed": self._random.randrange(2**31)}))
                 self.wait(self._random.uniform(0.5, 1.5))
 
@@ -131,7 +173,7 @@ class Rounds:
         node = next(self._victims)
         with self._slow_replication(slow=node):
             self.wait(0.3)
-            with self._absent(node, _of_processes(verb, f"n{node}")):
+            with self._absent(node, of_processes(verb, f"n{node}")):
                 self.wait(down_s)
             self._cluster.restarts[node] += verb != "proc.pause"
             self.wait(1.2)
@@ -145,41 +187,54 @@ class Rounds:
                 self.wait(0.1)
             yield
 
+    @contextlib.contextmanager
+    def _replaced_with_tail(self, leader: int, successor: int, delay: Fault) -> Iterator[None]:
+        """Lets a leader write records that only its successor lacks. The delay begins just before the election."""
+        self._walk.choose_leaders(leader)
+        self.wait(0.4)
+        with contextlib.ExitStack() as delayed:
+            with self._faults(messages("Fetch", [leader], [successor], "hold", reply=True)):
+                self.wait(0.4)
+                delayed.enter_context(self._faults(delay))
+                self.wait(0.15)
+                self._walk.choose_leaders(successor)
+                self.wait(0.3)
+            yield
+
     def _slow_replication(self, fast: int = 0, slow: int = 0) -> contextlib.AbstractContextManager[None]:
         """Delays the links that do not end at `fast`, or only those that end at `slow`, or else two of every three."""
         links = [self._random.sample(pair, 2) for pair in itertools.combinations(self._cluster.nodes, 2)]
         self._random.shuffle(links)
         links = [link for link in links if fast not in link and (not slow or slow in link)]
         delays_ms = itertools.cycle((250, 100) if fast or slow else (250, 100, 0))
-        return self._faults(*(one for (a, b), by in zip(links, delays_ms) if by for one in self._delay([a], [b], by, "replication")))
+        return self._faults(*(self._delay([a], [b], by, "replication") for (a, b), by in zip(links, delays_ms) if by))
 
-    def _delay(self, senders: list[int], receivers: list[int], by_ms: int, listener: str) -> list[Fault]:
-        params = {"by": f"{round(by_ms * self._cluster.time_scale**0.5)}ms", "listeners": [listener]}
-        return [{"do": "net.delay", "on": {"from": _hosts(senders), "to": _hosts(receivers)}, "params": params}] * can_delay_links()
+    def _delay(self, senders: list[int], receivers: list[int], by_ms: int, listener: str) -> Fault:
+        return of_links("net.delay", senders, receivers, by=self._scaled(by_ms), listeners=[listener])
+
+    def _late(self, api: str, senders: list[int], receivers: list[int], by_ms: int, reply: bool = False) -> Fault:
+        return messages(api, senders, receivers, "delay", by=self._scaled(by_ms), reply=reply)
+
+    def _scaled(self, ms: int) -> str:
+        return f"{round(ms * self._cluster.time_scale**0.5)}ms"
+
+    def _peers(self, node: int) -> list[int]:
+        return [other for other in self._cluster.nodes if other != node]
 
     def _isolation(self, node: int, *listeners: str) -> Fault:
-        return _partition([node], [server for server in self._servers if server != node], *listeners)
+        return partition([node], [server for server in self._servers if server != node], *listeners)
 
-    @contextlib.contextmanager
-    def _faults(self, *faults: Mapping[str, Any]) -> Iterator[None]:
-        """The nemesis verifies each fault and its heal, and the verdict reports those that failed."""
+    def _faults(self, *faults: Fault) -> contextlib.AbstractContextManager[None]:
         self.wait(0)
-        begun = {(name := f"s{next(self._ids)}"): self._nemesis.send("fault.begin", id=name, **fault) for fault in faults}
-        for pending in begun.values():
-            pending.wait(COMMAND_S)
-        try:
-            yield
-        finally:
-            for pending in [self._nemesis.send("fault.heal", id=name) for name in begun]:
-                pending.wait(COMMAND_S)
+        return self._injector.active(*faults)
 
 
-# Each round, with the situations that depend on it. Those of links need three brokers.
+# Each round, with the situations that depend on it. Those of links and messages need three brokers.
 OF_PROCESSES: dict[Callable[[Rounds], None], tuple[str, ...]] = {
     Rounds.crash: ("compaction-without-replica", "offline-participant"),
     Rounds.clean_restart: (),
     Rounds.pause: (),
-    Rounds.crash_of_all: (),
+    Rounds.crash_of_all: ("retry-after-outage",),
 }
 OF_LINKS: dict[Callable[[Rounds], None], tuple[str, ...]] = {
     Rounds.slow_links: ("elected-before-truncation", "end-offset-of-new-leader", "election-during-reassignment"),
@@ -188,17 +243,12 @@ OF_LINKS: dict[Callable[[Rounds], None], tuple[str, ...]] = {
     Rounds.stale_metadata: ("missed-epochs",),
     Rounds.slow_metadata: ("joiner-elected",),
     Rounds.successive_failures: ("elected-outside-isr", "below-minimum-isr"),
+    Rounds.controller_failure: ("deletion-meets-failover",),
     Rounds.random_faults: (),
 }
-
-
-def _hosts(nodes: list[int]) -> str:
-    return " | ".join(f"n{node}" for node in nodes)
-
-
-def _of_processes(verb: str, targets: str) -> Fault:
-    return {"do": verb, "on": targets, "hold": f"{COMMAND_S}s", "params": {"timeout": f"{COMMAND_S // 2}s"}}
-
-
-def _partition(these: list[int], those: list[int], *listeners: str) -> Fault:
-    return {"do": "net.partition", "on": {"from": _hosts(these), "to": _hosts(those)}, "params": {"shape": "link", "listeners": listeners}}
+OF_MESSAGES: dict[Callable[[Rounds], None], tuple[str, ...]] = {
+    Rounds.late_responses: (),
+    Rounds.late_fetches: (),
+    Rounds.late_isr_change: (),
+}
+ALL = OF_LINKS | OF_MESSAGES | OF_PROCESSES

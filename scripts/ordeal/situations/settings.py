@@ -6,6 +6,7 @@ from collections.abc import Collection, Iterable, Mapping
 # Timers that would otherwise not fire within a trial.
 REQUIRED = {
     "log.cleaner.backoff.ms": "200",
+    "log.flush.offset.checkpoint.interval.ms": "2000",
     "log.retention.check.interval.ms": "1000",
     "offsets.retention.check.interval.ms": "500",
     "transaction.abort.timed.out.transaction.cleanup.interval.ms": "1000",
@@ -25,6 +26,7 @@ OF_KAFKA = {
     "replica.lag.time.max.ms": "8000",
     "replica.fetch.backoff.ms": "200",
     "log.initial.task.delay.ms": "1000",
+    "producer.id.expiration.check.interval.ms": "1000",
     "log.cleaner.dedupe.buffer.size": "4194304",
     "offsets.topic.num.partitions": "17",
     "transaction.state.log.num.partitions": "17",

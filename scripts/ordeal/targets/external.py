@@ -9,13 +9,11 @@ in the caller's own network and can only be paused. A step of the plan that need
 """
 
 import functools
-import json
 import re
 import socket
-import subprocess
 import time
 
-from ordeal import credentials, paths
+from ordeal import credentials
 from ordeal.config import catalog, plans, scenarios
 from ordeal.errors import usage
 from ordeal.injection import command, routes
@@ -28,6 +26,7 @@ from ordeal.targets import capabilities, replication
 from ordeal.targets.base import Target, no_mutations
 from ordeal.targets.probe import Probe
 from ordeal.terminal import Terminal, count
+from ordeal.testbed import nemesis
 
 ANSWER_S = 10
 TARGETS_HELP = "docs/reference/targets.md lists the faults of each target; --plan clients works with all"
@@ -249,13 +248,9 @@ class ExternalCluster(Target):
 
 def why_no_links() -> str:
     """Why links of clients cannot be cut on this machine; empty when they can."""
-    try:
-        done = subprocess.run([str(paths.binary("ordeal-nemesis")), "--doctor", "--json"], stdin=subprocess.DEVNULL, capture_output=True, text=True,
-                              timeout=60)
-        found = {row["name"]: row for row in json.loads(done.stdout)["capabilities"]}
-    except (OSError, ValueError, KeyError, TypeError, subprocess.TimeoutExpired):
+    if (found := nemesis.capabilities()) is None:
         return "the nemesis did not report this machine's capabilities"
-    lacking = [name for name in NEEDED_FOR_LINKS if not found.get(name, {}).get("ok")]
+    lacking = [name for name in NEEDED_FOR_LINKS if name not in found]
     return f"this machine lacks {', '.join(lacking)}" if lacking else ""
 
 

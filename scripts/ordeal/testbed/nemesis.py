@@ -14,6 +14,7 @@ import threading
 import time
 from pathlib import Path
 
+from ordeal import paths
 from ordeal.errors import OrdealError
 
 STDERR_SHOWN = 30  # lines
@@ -27,6 +28,15 @@ class Refused(Exception):
 def exit_words(event: dict) -> str:
     """How a process ended, of its exit event or of the reply to `stop` or `wait`."""
     return f"signal {event['signal']}" if event.get("signal") else f"code {event.get('code')}"
+
+
+def capabilities() -> set[str] | None:
+    """Returns the names of what works on this machine, or None if the nemesis gives no report."""
+    try:
+        done = subprocess.run([paths.binary("ordeal-nemesis"), "--doctor", "--json"], stdin=subprocess.DEVNULL, capture_output=True, timeout=60)
+        return {row["name"] for row in json.loads(done.stdout)["capabilities"] if row["ok"]}
+    except (OSError, ValueError, KeyError, TypeError, subprocess.TimeoutExpired):
+        return None
 
 
 class Pending:

@@ -8,6 +8,7 @@ from ordeal.trial.outcome import demote
 Row = dict[str, Any]
 NAME = "unavailable"
 LIMIT_MIN_S = 0.5  # the clients themselves cause shorter gaps
+STALL_S = 15
 EXAMPLES = 8
 LACKING = {"writes": "acknowledged no write", "deliveries": "delivered no record"}
 NOT_MEASURED: Row = {"writes": [], "deliveries": [], "unserved": [], "outages": []}
@@ -27,6 +28,18 @@ def longest(measured: Row) -> list[str]:
     """Describes the longest outage of each kind."""
     found = {outage["of"]: outage for outage in reversed(measured["outages"])}
     return [describe(found[kind]) for kind in LACKING if kind in found]
+
+
+def stalls(measured: Row, faults: list[Row]) -> list[str]:
+    """Describes the outages that went on long after every fault that had begun was healed."""
+    found = []
+    for outage in measured["outages"]:
+        begun = [fault for fault in faults if 0 < (fault.get("begin_ns") or 0) < outage["to_ns"]]
+        healed_ns = [max(fault.get("heal_ns") or outage["to_ns"], fault.get("converged_ns") or 0) for fault in begun]
+        calm = outage | {"from_ns": max([outage["from_ns"], *healed_ns]), "faults": []}
+        if length_s(calm) > STALL_S:
+            found.append(f"clients made no progress: {describe(calm)}")
+    return found[:EXAMPLES]
 
 
 def apply_limit(verdict: Row, measured: Row, limit_s: float) -> None:

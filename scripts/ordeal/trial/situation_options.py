@@ -4,18 +4,21 @@ import argparse
 
 from ordeal import targets
 from ordeal.arguments import setting
-from ordeal.config import plans
+from ordeal.config import plans, scenarios
 from ordeal.config.catalog import plan_text
 from ordeal.config.settings import DEFAULTS
 from ordeal.config.spec import Spec
 from ordeal.errors import meant, usage
-from ordeal.situations import catalog, rounds, settings
+from ordeal.situations import catalog, faults, guest, settings
 from ordeal.situations.outcomes import KNOWN_DEFECTS
+from ordeal.targets.external import ExternalCluster
 
 PLAN = "situations"
 DEFAULT_FOR = (targets.DEFAULT, "kafka")
 DEFAULT_FROM_S = 30
 RATE = 1000  # of the default workload, which leaves the CPUs to the situations
+# Each crash or stall of a worker stops the pipeline for a session timeout.
+PIPELINE = {"session_timeout_ms": 3000, "crash_every_s": 60, "slow_every_s": 80, "batch_max": 50}
 HELP = "docs/reference/situations.md lists them"
 
 
@@ -44,10 +47,23 @@ def apply(spec: Spec, arguments: argparse.Namespace, plan: plans.Plan) -> None:
             raise usage(f"{plan.places['situations']}: situations: {name!r} is unknown{meant(name, catalog.NAMES)}", HELP)
     if obstacle:
         raise usage(f"plan {plan.name}: situations are not supported with {obstacle}", "use --plan mixed")
-    spec.faults = list(rounds.FAULTS)
+    if not targets.find(spec.target).controlled:
+        return _use_default_faults(spec)
+    spec.faults = list(faults.BASIC)  # the trial adds those that its machine supports
     spec.settings |= settings.REQUIRED
     if spec.workload == DEFAULTS["workload"] and arguments.rate is None and "rate" not in plan.fields.get("workload", {}):
         spec.rate = RATE
+    if spec.workload == DEFAULTS["workload"] and not spec.workload_extra.keys() & {"protocol", *PIPELINE}:
+        spec.workload_extra |= PIPELINE
+
+
+def _use_default_faults(spec: Spec) -> None:
+    """The rounds of faults need control of the brokers, so the target's default plan takes their place."""
+    if not guest.select(spec.situations):
+        raise usage(f"plan {spec.plan_name}: none of its situations is supported with --target {spec.target}", HELP)
+    name = targets.find(spec.target).defaults["plan"]
+    plan = plans.parse(plan_text(name).encode(), name)
+    spec.plan_name, spec.plan_text, spec.faults = plan.name, plan.text, scenarios.fault_kinds(plan.fields)
 
 
 def _suits_default(spec: Spec) -> bool:
@@ -58,8 +74,11 @@ def _suits_default(spec: Spec) -> bool:
 
 
 def _obstacle(spec: Spec, given_settings: list[str]) -> str:
-    if not targets.find(spec.target).controlled:
-        return f"--target {spec.target}, because they need brokers that the trial starts"
+    target = targets.find(spec.target)
+    if not (target.controlled or issubclass(target, ExternalCluster)):
+        return f"--target {spec.target}"
+    if "during" in spec.target_options:
+        return "--during"
     if conflicts := settings.conflicts(given_settings):
         return f"the setting {conflicts[0]}, because their checks depend on its value"
     return "--app" if spec.app else "--until-checked" if spec.until_checked is not None else ""

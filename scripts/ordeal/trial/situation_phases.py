@@ -1,6 +1,8 @@
 """The part of a trial that works through the situations of its plan."""
 
 import contextlib
+import os
+import shutil
 import time
 from pathlib import Path
 from typing import Any
@@ -9,41 +11,64 @@ from ordeal import layout
 from ordeal.config import plans
 from ordeal.credentials import secured
 from ordeal.errors import OrdealError
-from ordeal.situations import catalog, probes, rounds
+from ordeal.situations import catalog, faults, guest, probes, settings
 from ordeal.situations.cluster import Cluster
 from ordeal.situations.director import Director
 from ordeal.situations.outcomes import Journal
 from ordeal.targets.base import Target
+from ordeal.targets.external import ExternalCluster
 from ordeal.terminal import Terminal, count
-from ordeal.testbed import dialer_process
+from ordeal.testbed import dialer_process, nemesis
 from ordeal.trial.monitor import Monitor
 
 FINISH_S = 90
+VOLUMES_FROM_BYTES = 10 * 2**30  # of free space; a smaller volume has too few inodes for the topics of a long trial
 STATUS_S = 1.5  # the clients report their totals more often than this
 
 
-def setup_plan() -> str:
-    """Returns a plan that makes the nemesis prepare what the rounds of faults need."""
-    return plans.as_text({"steps": [{"do": "net.delay", "on": "all", "params": {"by": "1ms"}}] * rounds.can_delay_links()})
+def supported_faults(target: Target, run: Path) -> list[str]:
+    """A power failure must lose no acknowledged write, and only Ordeal's broker guarantees that for all of its files."""
+    spec, able = target.spec, nemesis.capabilities() or set()
+    verbs = list(faults.OF_PACKETS) if os.access("/dev/net/tun", os.R_OK | os.W_OK) else []
+    if "nftables translates addresses" in able:
+        verbs.append(faults.MESSAGE)
+    syncs = spec.target == "ordeal" and spec.durability == "fsync" and "log.flush.interval.messages" not in spec.settings
+    if syncs and "loop devices" in able and shutil.disk_usage(run).free > VOLUMES_FROM_BYTES:
+        verbs.append(faults.POWER_CUT)
+    return sorted([*faults.BASIC, *(verb for verb in verbs if not settings.matches(verb, target.unsupported()))])
+
+
+def setup_of_rounds(verbs: list[str]) -> dict[str, object]:
+    return {"plan": plans.as_text({"steps": faults.examples(verbs)}), "untracked": catalog.RECREATED}
 
 
 class SituationPhases:
     def __init__(self, target: Target, run: Path, monitor: Monitor, terminal: Terminal):
         self._target, self._monitor, self._terminal = target, monitor, terminal
-        self._situations = catalog.select(target.spec.situations)
+        self._situations = (catalog.select if target.controlled else guest.select)(target.spec.situations)
         self.journal = Journal(run, self._situations, target.spec.accepted_defects)
         self._began = self._ticked = self._progressed = time.monotonic()
         self._acknowledged, self._served_s = 0, 0.0
         with contextlib.ExitStack() as resources:
-            dial = secured(resources.enter_context(dialer_process.opened(monitor.nemesis, run)).dial, target.credentials)
-            brokers = {node: (target.address(node), layout.CLIENT_PORT) for node in target.nodes()}
-            self._cluster = Cluster(brokers, dial, target.patience, layout.REPLICATION_PORT)
+            self._cluster = self._connect(run, resources)
             self._probes = self._start_probes(run)
             self._director = Director(self._cluster, self.journal, target.spec.seed)
             resources.callback(self._director.close)
-            self._director.start(self._situations, monitor.nemesis, target.servers())
+            self._director.start(self._situations, faults.Injector(monitor.nemesis, target.spec.faults), target.servers())
             self._resources = resources.pop_all()
         monitor.observers.append(self)
+
+    def _connect(self, run: Path, resources: contextlib.ExitStack) -> Cluster:
+        target = self._target
+        if isinstance(target, ExternalCluster):
+            cluster = Cluster(target.brokers, target.dial, target.patience, has_metadata_log=False)
+            cluster.guest_prefix = f"{target.spec.topic}."
+            return cluster
+        assert target.controlled
+        dial = secured(resources.enter_context(dialer_process.opened(self._monitor.nemesis, run)).dial, target.credentials)
+        brokers = {node: (target.address(node), layout.CLIENT_PORT) for node in target.nodes()}
+        has_metadata_log = target.spec.target in ("ordeal", "kafka") and target.controllers != "zookeeper"
+        return Cluster(brokers, dial, target.patience, layout.REPLICATION_PORT, has_metadata_log)
 
     def _start_probes(self, run: Path) -> probes.Probes | None:
         spec, wanted = self._target.spec, [name for name in probes.SITUATIONS if name in self._situations]
@@ -76,9 +101,9 @@ class SituationPhases:
         return f"reached {len(self.journal.reached)} of {len(self._situations)} situations"
 
     def stop_faults(self) -> None:
-        self._monitor.wait_for(self._director.stop_faults, rounds.COMMAND_S, "heal", "ending the round of faults")
+        self._monitor.wait_for(self._director.stop_faults, faults.COMMAND_S, "heal", "ending the round of faults")
         if not self._director.stop_faults():
-            raise OrdealError(f"the round of faults {self._director.round} did not end within {rounds.COMMAND_S} s")
+            raise OrdealError(f"the round of faults {self._director.round} did not end within {faults.COMMAND_S} s")
 
     def on_healed(self, healthy: bool) -> None:
         """Begins the last checks, which overlap with the end of the workload."""
@@ -95,6 +120,8 @@ class SituationPhases:
         self._monitor.wait_for(self._has_ended, FINISH_S * self._target.patience, "settle", "completing the situations")
         if self._has_ended():
             self.journal.record_end()
+        if self._cluster.guest_prefix and not guest.delete_topics(self._cluster):
+            self._terminal.phase("settle", f"the topics {self._cluster.guest_prefix}* could not be deleted")
         self._monitor.observers.remove(self)
         self.close()
         served = f"the workload's writes were served {self._director.served_share:.0%} of the time"

@@ -23,6 +23,9 @@ PROPERTIES = {
     "wrong-lookup": "a lookup by time or by leader epoch returns the right offset",
     "wrong-response": "each response to a probe is one that its model of the protocol allows",
     "incomplete-isr": "every in-sync replica has all committed records",
+    "early-acknowledgement": "no write is acknowledged before a follower has fetched it",
+    "committed-truncation": "no replica truncates committed records",
+    "forgotten-topic": "a broker that has listed a topic never reports it as unknown",
     "wrong-table": "a compacted partition yields the last committed value of each key",
     "uncommitted-offset": "a group's offset is the one that was committed last",
 }
@@ -48,6 +51,8 @@ def apply(verdict: Row, run: Path, accepted: Collection[str], faults: list[Row])
         for row in rows:
             if row["name"] == COMPARISON and not row["reached"]:
                 demote(verdict, "unknown", f"the replicas were not compared: {row['why']}")
+        if rows and not any(row["reached"] or row["name"] == COMPARISON for row in rows):
+            demote(verdict, "unknown", f"no situation was reached: {rows[0]['why']}")
     if not any(event["event"] == "end" for event in events):
         demote(verdict, "unknown", f"the situations were not completed, or {FILE} is incomplete")
 

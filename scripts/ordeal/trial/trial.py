@@ -25,7 +25,7 @@ from ordeal.trial import app_baseline, availability, document, effective, failfa
 from ordeal.trial.app_phases import AppPhases
 from ordeal.trial.client_hosts import ORDERS, ClientHosts
 from ordeal.trial.monitor import Monitor
-from ordeal.trial.situation_phases import SituationPhases, setup_plan
+from ordeal.trial.situation_phases import SituationPhases, setup_of_rounds, supported_faults
 from ordeal.trial.until_checked import UntilChecked
 
 TICK_S = 0.2
@@ -121,6 +121,8 @@ class Trial:
         (self.folder / "history").mkdir()
         (self.folder / "plan.yaml").write_text(s.plan_text, encoding="utf-8")
         preflight.check_plan(s, self.folder / "plan.yaml", watched=not self.target.traces)
+        if s.situations and self.target.controlled:
+            s.faults = supported_faults(self.target, self.folder)
         preflight.check_target(s, self.target)
         preflight.prepare_brokers(s, self.target, self.folder)
         if s.upgrade_to:
@@ -170,7 +172,7 @@ class Trial:
             "faults": str(self.folder / "faults.jsonl"),
             "network": target.network,
             "quorum": target.quorum,
-            "plan": setup_plan() if s.situations else s.plan_text,
+            **(setup_of_rounds(s.faults) if s.situations and target.controlled else {"plan": s.plan_text}),
             **({"scenario": s.script["text"]} if s.script else {}),
             "partitions": {topic["name"]: topic.get("partitions", TOPIC_PARTITIONS) for topic in topics},
             **machines.setup_fields(target, self.folder, self.clients, self.app.instances if self.app else None),

@@ -1,6 +1,7 @@
 """Episodes against correct and mutated brokers, and trials with the plan `situations`."""
 
 import contextlib
+import functools
 import json
 import socket
 import subprocess
@@ -12,17 +13,26 @@ from harness import ordeal, row, told, verdict
 
 from ordeal import Broker
 from ordeal.kafka import admin
-from ordeal.situations import catalog, probes
+from ordeal.situations import catalog, guest, probes
 from ordeal.situations.clients import shares
 from ordeal.situations.clients.logs import batch_of, logs
+from ordeal.situations.clients.producers import Transactional
 from ordeal.situations.cluster import Cluster
 from ordeal.situations.episode import ELECTION, Episode
 from ordeal.situations.episodes import cleanup
 from ordeal.situations.outcomes import Journal, NoRace, NotReached, Violation
+from ordeal.situations.replication.inspection import Inspection
 from ordeal.situations.replication.walk import Walk
 from ordeal.situations.settings import REQUIRED
 
-NEED_FAULTS = {"compaction-without-replica", "offline-participant"}
+NEED_FAULTS = {
+    "compaction-without-replica",
+    "offline-participant",
+    "retry-after-outage",
+    "end-of-epoch-after-outage",
+    "deletion-meets-failover",
+}
+AS_BROKER = {"late-share-state"}  # only a trial's brokers have a common replication port
 ATTEMPTS = 5  # an episode may meet the election of another, and then knows nothing
 # Independent mutations, each with a situation that shows it and the violated property.
 PLANTED = {
@@ -31,6 +41,7 @@ PLANTED = {
     "idem.any_first_seq": ("overtaken-first-batch", "nonmonotonic-send"),
     "idem.compact_drops_last_seq": ("retry-after-compaction", "duplicate"),
     "idem.no_wrap": ("sequence-wraps", "duplicate"),
+    "txn.keep_coordinator_after_demotion": ("marker-of-deposed-coordinator", "fused-transactions"),
     "disk.skip_crc": ("rejected-batch", "corrupt-value"),
     "txn.no_epoch_bump_on_end": ("late-end-of-transaction", "fused-transactions"),
     "grp.order_by_marker": ("commit-overtakes-transaction", "committed-offset-regression"),
@@ -79,7 +90,7 @@ def outcome_of(cluster, situation):
 
 
 def test_a_correct_cluster_passes_every_episode(built):
-    situations = sorted(catalog.EPISODES.keys() - NEED_FAULTS)
+    situations = sorted(catalog.EPISODES.keys() - NEED_FAULTS - AS_BROKER)
     assert outcomes(situations) == dict.fromkeys(situations, "reached")
 
 
@@ -89,7 +100,7 @@ def test_episodes_name_the_planted_violations(built, planted):
     assert outcomes(list(expected), planted) == expected
 
 
-def test_every_probe_completes_on_a_correct_cluster_and_followers_report_their_log_ends(built, tmp_path):
+def test_every_probe_completes_on_a_correct_cluster(built):
     with calm_cluster() as cluster:
         assert not probes.obstacle(cluster, REQUIRED) and "group.max.size" in probes.obstacle(cluster, ["group.max.size"])
         with subprocess.Popen(probes.command(cluster, probes.SITUATIONS, REQUIRED, True, 1), stdout=subprocess.PIPE) as process:
@@ -98,7 +109,50 @@ def test_every_probe_completes_on_a_correct_cluster_and_followers_report_their_l
             rows += map(json.loads, process.stdout)
         assert [row for row in rows if row["event"] != "burst"] == [{"event": "done"}]
         assert {probes.PREFIX + row["probe"] for row in rows[:-1]} == set(probes.SITUATIONS)
-        assert Walk(Episode(cluster, "walk", 1), Journal(tmp_path, {}, ())).followers_report_log_ends()
+
+
+def test_a_probe_that_makes_no_progress_reports_it(built, monkeypatch):
+    monkeypatch.setattr(probes, "STALL_S", 1)
+    with calm_cluster() as cluster, socket.create_server(("127.0.0.1", 0)) as silent:
+        cluster.brokers = cluster.brokers | {1: silent.getsockname()}
+        argv = probes.command(cluster, ["probe-log"], REQUIRED, True, 1)
+        with subprocess.Popen(argv, stdout=subprocess.PIPE) as process, silent.accept()[0]:
+            process.terminate()
+            rows = [row for row in map(json.loads, process.stdout) if row["event"] == "violation"]
+    assert [row["invariant"] for row in rows] == ["NoProgress"]
+
+
+def test_followers_report_their_log_ends_and_a_vanished_topic_is_a_violation(built, tmp_path):
+    with calm_cluster() as cluster:
+        episode, journal = Episode(cluster, "walk", 1), Journal(tmp_path, {}, ())
+        walk = Walk(episode, journal)
+        loops = [walk.elect, *Inspection(walk).loops(), *(functools.partial(walk.read, node) for node in cluster.nodes)]
+        walk.compare_replicas()
+
+        def inspect(until):
+            episode.until(lambda: [loop() for loop in loops] and until(), TimeoutError())
+
+        inspect(lambda: True)
+        episode.failover(walk.subjects[0].model.at)
+        inspect(lambda: journal.reached["isr-inspected"])
+        assert not journal.alarm and not journal.reached["fetches-inspected"]
+        episode.call(None, "DeleteTopics", {"TopicNames": ["walk"], "TimeoutMs": 10_000}, "delete it").ok()
+        inspect(lambda: journal.alarm)
+        assert journal.alarm.startswith("forgotten-topic")
+
+
+def test_situations_find_a_bug_in_an_external_cluster_and_change_only_their_own_topics(built, tmp_path):
+    with calm_cluster(["idem.accept_gap"]) as cluster:
+        episode = Episode(cluster, "of-the-user", 1)
+        Transactional(episode).write(*logs(episode))
+        before = {name: cluster.partitions(name) for name in (episode.name, "__transaction_state")}
+        options = "--target external --plan situations --workload log --rate 100 --time 150s --fail-fast --bootstrap"
+        done = ordeal(tmp_path, "run", *options.split(), admin.address_text(cluster.brokers[1]))
+        assert done.returncode == 1 and row(verdict(tmp_path), "broken-sequence")["status"] == "violated", told(done)
+        assert {one["name"] for one in verdict(tmp_path)["situations"]} == set(guest.SITUATIONS)
+        for name, partitions in before.items():
+            assert [roles.replicas for roles in cluster.partitions(name).values()] == [roles.replicas for roles in partitions.values()]
+        assert not [topic for topic in cluster.call(1, "Metadata", {"Topics": None})["Topics"] if "." in topic["Name"]]
 
 
 def test_a_probe_fails_a_trial_with_its_requests(tmp_path):
@@ -147,10 +201,22 @@ def test_a_violation_fails_the_trial_and_the_stored_run(tmp_path):
     done = ordeal(tmp_path, "run", "--plan", str(tmp_path / "p.yaml"), "--mutate", "grp.order_by_marker", "--fail-fast", "--time", "150s")
     found = verdict(tmp_path)
     assert done.returncode == 1 and row(found, "committed-offset-regression")["status"] == "violated", told(done)
-    assert "has the offset 5 instead of 9" in found["sentence"] and "of 15 situations" in done.stdout
+    assert "has the offset 5 instead of 9" in found["sentence"] and "of 17 situations" in done.stdout
+    assert [one["reached"] for one in found["situations"] if one["name"] == "fetches-inspected"] == [1]
     assert "stage offset 5" in (tmp_path / "latest" / "report.html").read_text()
     assert "committed-offset-regression" in (tmp_path / "latest" / "summary.md").read_text()
     assert ordeal(tmp_path, "check", "latest").returncode == 1 and verdict(tmp_path)["violations"] == found["violations"]
+
+
+@pytest.mark.long
+@pytest.mark.cpus(2)
+@pytest.mark.parametrize(
+    ("mutation", "situation"), [("share.read_keeps_epoch", "late-share-state"), ("repl.truncate_to_hw", "fetches-inspected")]
+)
+def test_a_situation_that_needs_a_trial_finds_a_mutation(tmp_path, mutation, situation):
+    (tmp_path / "p.yaml").write_text(f"situations: [{situation}]\nworkload: {{rate: 100}}")
+    done = ordeal(tmp_path, "run", "--plan", str(tmp_path / "p.yaml"), "--mutate", mutation, "--fail-fast", "--time", "150s")
+    assert done.returncode == 1 and any(one["violations"] for one in verdict(tmp_path)["situations"]), told(done)
 
 
 @pytest.mark.long

@@ -173,6 +173,17 @@ class Log:
         self._episode.call(self.at, "DeleteRecords", {"Topics": topics, "TimeoutMs": 2000}, f"delete the records below {below}").ok()
         self.start = below
 
+    def await_outage(self) -> None:
+        """Keeps writing until all brokers fail together, so that the log has files that the kernel has not yet written back."""
+        cluster, outages = self._episode.cluster, self._episode.cluster.outages
+
+        def has_failed() -> bool:
+            self.fill()
+            cluster.faults_over.wait(cluster.time_scale)
+            return cluster.outages > outages
+
+        self._episode.during_faults(has_failed, "all brokers failed")
+
     def compact(self, offset: int | None = None) -> None:
         """Keeps writing until the leader has removed the record at that offset, or else has compacted all current records."""
         removed = self.fill() if offset is None else offset

@@ -3,8 +3,8 @@
 import time
 from collections import Counter
 
-from ordeal.kafka import primitives
-from ordeal.kafka.error_codes import Error
+from ordeal.kafka import codec, primitives
+from ordeal.kafka.error_codes import Error, first_error
 from ordeal.situations.clients.logs import batch_of, logs, offset_of
 from ordeal.situations.episode import Coordinator, Episode, Reply
 from ordeal.situations.outcomes import NotReached, Unsupported, Violation, require
@@ -33,6 +33,27 @@ class ShareGroup:
         entries = self.log.new_entries()
         first = offset_of(self.log.produce(batch_of(entries)))
         self.unsettled.update(range(first, first + len(entries)))
+
+    def read_state(self, leader_epoch: int) -> tuple[int, codec.Values]:
+        """Repeats the request with which a leader loads the partition. Returns the coordinator, and the state as a leader writes it."""
+        for node in self.episode.cluster.nodes:
+            if not first_error(response := self._call_as_leader(node, "ReadShareGroupState", {"LeaderEpoch": leader_epoch})):
+                self.episode.note(f"n{node} returned the share state to leader epoch {leader_epoch}")
+                state = response["Results"][0]["Partitions"][0]
+                fields = {"LeaderEpoch": leader_epoch, "StartOffset": max(0, state["StartOffset"])}
+                return node, fields | {name: state[name] for name in ("StateEpoch", "StateBatches")}
+        raise NotReached("no coordinator returned the share state")
+
+    def write_state(self, node: int, state: codec.Values) -> Reply:
+        response = self._call_as_leader(node, "WriteShareGroupState", state)
+        what = "a late write of the start offset {StartOffset} in leader epoch {LeaderEpoch}".format(**state)
+        self.episode.note(str(reply := Reply(what, node, first_error(response), response, False)))
+        return reply
+
+    def _call_as_leader(self, node: int, api: str, fields: codec.Values) -> codec.Values:
+        cluster, at = self.episode.cluster, self.log.at
+        topics = [{"TopicId": cluster.topic_ids[at.topic], "Partitions": [{"Partition": at.number, **fields}]}]
+        return cluster.call(node, api, {"GroupId": self.coordinator.key, "Topics": topics}, version=0, as_broker=True)
 
     def drain(self) -> None:
         """Requires that a new consumer gets every record that has deliveries left.

@@ -47,6 +47,15 @@ def retry_after_failover(episode: Episode) -> None:
     log.expect(keys_of(*(batch for batch, _ in written)))
 
 
+def retry_after_outage(episode: Episode) -> None:
+    """A batch in an earlier segment is retried after all brokers have failed together."""
+    (log,), producer = logs(episode, settings={"segment.ms": 100}), Producer(episode)
+    ((batch, offset),) = _written(log, producer, 1)
+    log.await_outage()
+    _retry(log, batch, offset)
+    log.expect(keys_of(batch, producer.write(log)))
+
+
 def overtaken_batch(episode: Episode) -> None:
     """A batch arrives before its predecessor."""
     (log,), producer = logs(episode), Producer(episode)
@@ -138,4 +147,4 @@ def retry_after_compaction(episode: Episode) -> None:
 
 
 SITUATIONS = (retried_batches, retry_after_failover, overtaken_batch, overtaken_first_batch, new_producer_epoch, rejected_batch,
-              sequence_wraps, retry_after_deletion, retry_after_compaction)  # fmt: skip
+              sequence_wraps, retry_after_deletion, retry_after_compaction, retry_after_outage)  # fmt: skip

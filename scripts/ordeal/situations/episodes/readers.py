@@ -1,11 +1,13 @@
 """Consumers that locate their position by leader epoch or by time."""
 
+from collections.abc import Iterable, Mapping
+
 from ordeal.kafka import codec
-from ordeal.situations.clients.logs import Log, complete_batches, logs
+from ordeal.situations.clients.logs import COMPACTED, Log, complete_batches, keys_of, logs
 from ordeal.situations.clients.producers import Producer
 from ordeal.situations.cluster import Roles
 from ordeal.situations.episode import Episode
-from ordeal.situations.outcomes import NotReached, require
+from ordeal.situations.outcomes import NotReached, reached_if, require
 
 
 def _require_fenced(response: codec.Values, log: Log, old: Roles, reader: str, defect: str = "") -> None:
@@ -40,30 +42,63 @@ def fetch_in_old_epoch(episode: Episode) -> None:
     episode.until(lambda: log.epoch_of(log.fill()) >= epoch, NotReached("no record was written in the new epoch"))
     if old.epoch >= 0:  # a follower's late fetch claims no record, so that it cannot advance the high watermark
         request = request_at(0) | {"ReplicaId": next(node for node in old.replicas if node != old.leader)}
-        _require_fenced(episode.cluster.call(old.leader, "Fetch", request, as_broker=True), log, old, "follower")
+        _require_fenced(of_follower := episode.cluster.call(old.leader, "Fetch", request, as_broker=True), log, old, "follower")
     sessions = [{"SessionId": session_id, "SessionEpoch": epoch} for epoch in (1, -1) if session_id]  # -1 closes it
     for session in ({}, *sessions):
         _require_fenced(fetch_at(log.end - 1, **session), log, old, "consumer", "KAFKA-9338" if session else "")
+    reached_if(old.epoch < 0 or of_follower.get("Responses"), "the follower's fetch got no response")
+
+
+def _write_epochs(episode: Episode, log: Log, elections: Iterable[int]) -> dict[int, int]:
+    """Writes a batch before each series of elections and after the last. Returns the end offset of each epoch."""
+    producer, ends = Producer(episode), {}
+    for count in (*elections, 0):
+        batch = producer.write(log)
+        ends[log.epoch_of(log.end - 1)] = log.end
+        for _ in range(count):
+            episode.failover(log.at, at_once=True)
+    producer.write(log, producer.batch(log, dict.fromkeys(keys_of(batch), "newer")))  # so that compaction would remove that batch
+    return ends
+
+
+def _expect_ends(episode: Episode, log: Log, ends: Mapping[int, int], defect_if_later: str = "") -> None:
+    for epoch, end in sorted(ends.items())[:-1]:
+        current = max(episode.cluster.roles(log.at).epoch, *ends)
+        request = {"Topics": [{"Topic": log.at.topic, "Partitions": [{"CurrentLeaderEpoch": current, "LeaderEpoch": epoch}]}]}
+        reply = episode.call(log.at, "OffsetForLeaderEpoch", request | {"ReplicaId": -1}, f"look up the end of epoch {epoch}", attempts=3)
+        found = reply.ok()["Topics"][0]["Partitions"][0]["EndOffset"]
+        text = f"leader epoch {epoch} of {log.at} ends at offset {end}, but n{reply.node} returned {found}"
+        require(found == end, "wrong-lookup", text, defect_if_later if found > end else "")
+    reached_if(len(ends) > 1, "all records have one leader epoch")
 
 
 def end_of_old_epoch(episode: Episode) -> None:
     """After several elections, a consumer validates its position with OffsetForLeaderEpoch."""
     episode.cluster.need("OffsetForLeaderEpoch")
-    (log,), producer = logs(episode), Producer(episode)
-    written = []
-    for elections in (1, 2, 0):
-        producer.write(log)
-        written.append(log.end - 1)
-        for _ in range(elections):
-            episode.failover(log.at)
-    epochs = {offset: log.epoch_of(offset) for offset in written}
-    for epoch in sorted(set(epochs.values()))[:-1]:
-        current = max(episode.cluster.roles(log.at).epoch, *epochs.values())
-        request = {"Topics": [{"Topic": log.at.topic, "Partitions": [{"CurrentLeaderEpoch": current, "LeaderEpoch": epoch}]}]}
-        reply = episode.call(log.at, "OffsetForLeaderEpoch", request | {"ReplicaId": -1}, f"look up the end of epoch {epoch}", attempts=3)
-        found = reply.ok()["Topics"][0]["Partitions"][0]["EndOffset"]
-        end = 1 + max(offset for offset in written if epochs[offset] == epoch)
-        require(found == end, "wrong-lookup", f"leader epoch {epoch} of {log.at} ends at offset {end}, but n{reply.node} returned {found}")
+    (log,) = logs(episode)
+    ends = _write_epochs(episode, log, (1, 2))
+    episode.vary(log.at)
+    _expect_ends(episode, log, ends)
+
+
+def end_of_epoch_after_outage(episode: Episode) -> None:
+    """The end of an epoch in an earlier segment is looked up after all brokers have failed together."""
+    episode.cluster.need("OffsetForLeaderEpoch")
+    (log,) = logs(episode, settings={"segment.ms": 100})
+    ends = _write_epochs(episode, log, (1,))
+    log.await_outage()
+    log.fill()
+    _expect_ends(episode, log, ends)
+
+
+def end_of_compacted_epoch(episode: Episode) -> None:
+    """The end of an epoch is looked up at a leader that has copied the log after compaction removed the next epoch's first records."""
+    episode.cluster.need("AlterPartitionReassignments")
+    (log,) = logs(episode, settings=COMPACTED)
+    ends = _write_epochs(episode, log, (1,))
+    log.compact()
+    episode.replace_leader(log.at)
+    _expect_ends(episode, log, ends, "compacted-epoch")
 
 
 def lookup_by_time(episode: Episode) -> None:
@@ -84,4 +119,4 @@ def lookup_by_time(episode: Episode) -> None:
         require(found == first, "wrong-lookup", f"the first record of {log.at} from time {wanted} has the offset {first}, not {found}")
 
 
-SITUATIONS = (fetch_in_old_epoch, end_of_old_epoch, lookup_by_time)
+SITUATIONS = (fetch_in_old_epoch, end_of_old_epoch, end_of_epoch_after_outage, end_of_compacted_epoch, lookup_by_time)

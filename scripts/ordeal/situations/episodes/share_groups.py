@@ -3,6 +3,7 @@
 import functools
 import time
 
+from ordeal.kafka.error_codes import Error
 from ordeal.situations.clients.shares import ACCEPT, DELIVERY_LIMIT, LOCK_S, REJECT, RELEASE, ShareConsumer, ShareGroup
 from ordeal.situations.episode import Episode
 from ordeal.situations.outcomes import NotReached, reached_if, require
@@ -89,4 +90,26 @@ def last_delivery(episode: Episode) -> None:
     consumer.fetch(100)
 
 
-SITUATIONS = (partly_settled_records, lock_outlives_acknowledgement, release_meets_fetch, last_delivery)
+def late_share_state(episode: Episode) -> None:
+    """A leader's write of its state reaches the coordinator after later writes, and again after its successor has loaded the state."""
+    consumer, cluster = ShareConsumer(group := ShareGroup(episode), "a"), episode.cluster
+    group.write()
+    acquired = _acquire(episode, consumer)
+    node, state = group.read_state(cluster.roles(group.log.at).epoch)
+    if not consumer.acknowledge(acquired, ACCEPT):
+        raise NotReached("no acknowledgement was confirmed")
+    group.write()
+    consumer.acknowledge(_acquire(episode, consumer), ACCEPT)
+    episode.sleep(0.2)  # the leader may write its new start offset after its response
+    group.write_state(node, state)
+    episode.failover(group.log.at, at_once=True)
+    node, loaded = group.read_state(cluster.roles(group.log.at).epoch)
+    text = f"a deposed leader of {group.log.at} can still settle records, which its successor would deliver again"
+    reply = group.write_state(node, loaded | {"LeaderEpoch": state["LeaderEpoch"]})
+    require(reply.error, "delivered-after-ack", text)
+    group.write()
+    group.drain()
+    reached_if(reply.error == Error.FENCED_LEADER_EPOCH, str(reply))
+
+
+SITUATIONS = (late_share_state, partly_settled_records, lock_outlives_acknowledgement, release_meets_fetch, last_delivery)

@@ -1,15 +1,18 @@
 """Transactions and their readers."""
 
 import functools
+import itertools
 from collections.abc import Mapping, Sequence
 
 from ordeal.kafka.error_codes import Error
-from ordeal.situations.clients.logs import Log, delivered, keys_of, logs
+from ordeal.situations.clients.logs import ABORT_MARKER, COMMIT_MARKER, Batch, Log, complete_batches, delivered, keys_of, logs, offset_of
 from ordeal.situations.clients.producers import Transactional
-from ordeal.situations.episode import Episode
+from ordeal.situations.episode import QUIET, Episode
 from ordeal.situations.outcomes import Unsupported, reached_if, require
 
 DIRTY_READ = "aborted-transaction-read"
+EXPIRED_MS = 8 * 86_400_000  # longer than any release keeps an idle producer by default
+EXPIRY_CHECK_S = 1.2
 
 
 def _expect(committed: Mapping[Log, Sequence[str]]) -> None:
@@ -121,21 +124,44 @@ def late_end_of_transaction(episode: Episode) -> None:
     log.expect(keys_of(first) if commit else keys_of(second, third), "fused-transactions", "fused-transactions")
 
 
+def _repeat_marker(episode: Episode, log: Log, producer: Transactional, committed: Batch, epochs_ago: int) -> None:
+    """Sends the log's last commit marker again during the next transaction, from that coordinator or from an earlier one."""
+    _expect({log: keys_of(committed)})  # it waits for the marker
+    found = [batch for fetched in log.scan() for batch in complete_batches(fetched) if keys_of(batch) == [COMMIT_MARKER]][-1]
+    marker = {"ProducerId": found["ProducerId"], "ProducerEpoch": found["ProducerEpoch"], "TransactionResult": True}
+    marker["CoordinatorEpoch"] = int(found["Records"][0]["Value"][-8:], 16) - epochs_ago
+    marker["Topics"] = [{"Name": log.at.topic, "PartitionIndexes": [log.at.number]}]
+    marker |= {"TransactionVersion": 2} if episode.transaction_version == 2 else {}
+    reached_if(marker["CoordinatorEpoch"] >= 0, "the first coordinator has ended the transaction")
+    producer.write(log)
+    episode.vary(log.at)
+    reply = episode.call(log.at, "WriteTxnMarkers", {"Markers": [marker]}, "repeat the commit marker")
+    producer.end(False).ok()
+    log.expect(keys_of(committed), "lost-commit", "fused-transactions")
+    reached_if(reply.error in (0, Error.INVALID_PRODUCER_EPOCH, Error.TRANSACTION_COORDINATOR_FENCED), str(reply))
+
+
 def late_marker(episode: Episode) -> None:
     """A coordinator's commit marker arrives after its retry, when the next transaction is open."""
     episode.cluster.need("WriteTxnMarkers", 2)
     _use_version_2(episode)
     (log,), producer = logs(episode), Transactional(episode)
-    first = producer.write(log)
+    batch = producer.write(log)
     producer.end(True).ok()
-    marker = {"ProducerId": producer.id, "ProducerEpoch": producer.epoch, "TransactionResult": True, "TransactionVersion": 2}
-    marker["CoordinatorEpoch"] = episode.cluster.roles(episode.partition_of(producer.coordinator)).epoch
-    marker["Topics"] = [{"Name": log.at.topic, "PartitionIndexes": [log.at.number]}]
-    producer.write(log)
-    episode.vary(log.at)
-    episode.call(log.at, "WriteTxnMarkers", {"Markers": [marker]}, "repeat the commit marker")
-    producer.end(False).ok()
-    log.expect(keys_of(first), "lost-commit", "fused-transactions")
+    _repeat_marker(episode, log, producer, batch, epochs_ago=0)
+
+
+def marker_of_deposed_coordinator(episode: Episode) -> None:
+    """A deposed coordinator's marker arrives during the next transaction of a producer whose records are old enough for it to expire."""
+    episode.cluster.need("WriteTxnMarkers")
+    episode.transaction_version = 1  # only the coordinator's epoch then fences the marker
+    (log,), producer = logs(episode), Transactional(episode)
+    batch = producer.batch(log)
+    producer.write(log, batch | {"BaseTimestamp": batch["BaseTimestamp"] - EXPIRED_MS})
+    episode.failover(producer.coordinator, at_once=True)
+    producer.end(True).ok()
+    episode.sleep(EXPIRY_CHECK_S)
+    _repeat_marker(episode, log, producer, batch, epochs_ago=1)
 
 
 def retried_commit(episode: Episode) -> None:
@@ -166,18 +192,26 @@ def late_write(episode: Episode) -> None:
 def write_races_abort(episode: Episode) -> None:
     """A transaction is aborted while its first write to a partition is being verified."""
     episode.cluster.need("Produce", 10)  # older brokers verify nothing, which late_write shows
-    first, second = logs(episode, 2)
-    was_in_flight = False
-    for name in "abcde":
-        producer = Transactional(episode, name)
-        producer.write(first)
+    (first, second), cluster, producers = logs(episode, 2), episode.cluster, []
+    for name, version in zip("abcd", itertools.cycle((1, episode.transaction_version))):
+        episode.transaction_version = version
+        producers.append(producer := Transactional(episode, name))
         producer.add(second)
+        if version == 2:
+            producer.write(first)
+    if episode.variation != QUIET and cluster.calm_since is None:
+        episode.during_faults(lambda: cluster.are_verifications_late, "verifications were delayed")
+    was_in_flight = False
+    for producer in producers:
         racing = producer.zombie()
         sent = episode.in_background(functools.partial(racing.send, second, racing.batch(second)))
-        episode.sleep(episode.random.choice((0, 0.002, 0.02, 0.05)))
+        episode.sleep(episode.random.choice((0.002, 0.02, 0.05)))
         was_in_flight |= not sent.done()
         producer.end(False).ok()
-        sent.result()
+        if not (reply := sent.result()).error:
+            own = [one for one in complete_batches(second.fetch(second.start, IsolationLevel=0)) if one["ProducerId"] == racing.id]
+            has_ended = any(keys_of(one) == [ABORT_MARKER] and one["BaseOffset"] < offset_of(reply) for one in own)
+            require(not has_ended, "hanging-transaction", f"{second.at} appended a write after the abort marker of its transaction")
     _expect({first: [], second: []})
     reached_if(was_in_flight, "the write had ended before the abort")
 
@@ -241,4 +275,4 @@ def offline_participant(episode: Episode) -> None:
 
 SITUATIONS = (interleaved_transactions, waiting_reader, fenced_producer, timed_out_transaction, late_end_of_transaction, retried_commit,
               late_write, write_races_abort, concurrent_first_writes, coordinator_fails_in_transaction, coordinator_fails_before_markers,
-              late_marker, leader_fails_before_marker, offline_participant)  # fmt: skip
+              late_marker, marker_of_deposed_coordinator, leader_fails_before_marker, offline_participant)  # fmt: skip

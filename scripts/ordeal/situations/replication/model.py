@@ -22,6 +22,8 @@ SITUATIONS = {
     "end-offset-of-new-leader": "A new leader is queried for the end offset before its high watermark has caught up.",
     "follower-read": "A consumer reads from a follower.",
     "isr-inspected": "After an election, the log end of each in-sync replica is compared with the committed records.",
+    "fetches-inspected": "The fetches of the followers are compared with the acknowledgements, the leader epochs and the ISR.",
+    "metadata-of-absent-broker": "A client requests metadata from a broker that has lost the controller or is starting.",
     "replicas-compared": "Every replica is read to its end, and compared with the others and with all acknowledgements.",
 }
 JOINED_RECENTLY_S = 0.5
@@ -124,13 +126,14 @@ class PartitionModel:
         if earlier := [one for one in committed if one[1] < isr_epoch]:
             self._reached("isr-inspected")
             offset, its_epoch, time_ns = max(earlier)
-            if self._lacks(offset - 1, end, epoch):
+            if self.lacks(offset - 1, end, epoch):
                 self.since_ns = time_ns
                 text = f"offset {offset - 1} of {self.at} was committed in epoch {its_epoch}, and n{node} is in the ISR of epoch"
                 raise Violation("incomplete-isr", f"{text} {isr_epoch}, but its log ends before offset {end} in epoch {epoch}")
-        return bool(committed) and self._lacks(max(committed)[0] - 1, end, epoch)
+        return bool(committed) and self.lacks(max(committed)[0] - 1, end, epoch)
 
-    def _lacks(self, offset: int, end: int, epoch: int) -> bool:
+    def lacks(self, offset: int, end: int, epoch: int) -> bool:
+        """Whether a log with this end and this last epoch cannot have the committed record at the offset."""
         return end <= offset or (offset in self._read and 0 <= epoch < self._read[offset].epoch)
 
     def _agree(self, earlier: Entry, later: Entry, violated: str) -> None:

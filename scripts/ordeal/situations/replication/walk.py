@@ -9,10 +9,10 @@ import random
 import threading
 import time
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
+from pathlib import Path
 
-from ordeal.kafka import codec
 from ordeal.kafka.error_codes import Error
 from ordeal.situations.clients.logs import FOLLOWER_FETCH, LATEST, Batch, batch_of, complete_batches, keys_of
 from ordeal.situations.clients.producers import Producer
@@ -20,8 +20,12 @@ from ordeal.situations.cluster import Partition
 from ordeal.situations.episode import Episode
 from ordeal.situations.outcomes import Journal, NotReached, Violation, require
 from ordeal.situations.replication.model import PartitionModel
+from ordeal.situations.replication.wire import WireModel
+from ordeal.tail import Tail
+from ordeal.testbed.nemesis import Nemesis
 
-PARTITIONS = 18
+PARTITIONS, REASSIGNED_FROM, IDLE_FROM = 21, 12, 18
+ON_WIRE = "fetches-inspected"
 TICK_S = 0.06
 WRITERS = 3  # per broker, with acks=all; a connection is blocked until its write is acknowledged
 DEBUGGING_REPLICA = -2  # reads any replica of an older broker, including its uncommitted records
@@ -31,8 +35,10 @@ STEPS_SHOWN = 40
 @dataclass(eq=False)
 class Subject:
     model: PartitionModel
+    wire: WireModel
     election_rate: float  # per tick
     reassigned: bool
+    idle: bool  # it gets no random elections, and only a rare write
     positions: Counter[int] = field(default_factory=Counter)  # of the consumer on each replica
     unacknowledged: tuple[Batch, int] | None = None  # the idempotent producer's batch, and the broker that got it first
     sequence: int = 0
@@ -44,6 +50,10 @@ class Subject:
 class Walk:
     def __init__(self, episode: Episode, journal: Journal):
         self.steady = True  # no leader or replica is moved
+        self.has_moved = False  # a round of faults has begun
+        self._chosen_leaders: tuple[int, ...] = ()
+        self._fetches: Tail | None = None
+        self._sees_fetches = False
         self.episode, self._cluster, self._journal = episode, episode.cluster, journal
         self._topic, self._random = episode.name, episode.random
         self._values = itertools.count(1)
@@ -53,18 +63,41 @@ class Walk:
         orders = list(itertools.islice(itertools.cycle(self._random.sample(orders, len(orders))), PARTITIONS))
         episode.create_topic(orders, {"segment.ms": 5000})
         self._producer = Producer(episode)
-        self._subjects = [
-            Subject(PartitionModel(Partition(self._topic, n), functools.partial(self._reach, n)), self._random.choice((0.04, 0.1)), n >= 12)
-            for n in range(PARTITIONS)
-        ]
+        self.subjects = [self._subject(number) for number in range(PARTITIONS)]
 
-    def _reach(self, partition: int, situation: str) -> None:
+    def _subject(self, number: int) -> Subject:
+        model, reassigned = PartitionModel(Partition(self._topic, number), functools.partial(self.reach, number)), number >= REASSIGNED_FROM
+        return Subject(model, WireModel(model, reassigned), self._random.choice((0.04, 0.1)), reassigned, number >= IDLE_FROM)
+
+    def tap_fetches(self, nemesis: Nemesis, file: Path) -> None:
+        """It must precede the first write."""
+        nemesis.call("fetches.tap", topic=self._topic, topic_id=self._cluster.topic_ids[self._topic], file=str(file))
+        self.episode.until(file.exists, NotReached("the proxy does not record fetches"))
+        self._fetches = Tail(file)
+
+    def read_fetches(self) -> bool:
+        """Checks the messages that were recorded up to now. Returns whether they show how the brokers replicate."""
+        with self._lock:
+            for row in self._fetches.read() if self._fetches else ():
+                if row["event"] == "undecoded" or not 0 <= row["partition"] < PARTITIONS:
+                    self._journal.record_missed(ON_WIRE, f"a fetch could not be decoded: {row.get('error', 'its partition is unknown')}")
+                    self._fetches, self._sees_fetches = None, False
+                    break
+                self._sees_fetches, follower, leader = True, int(row["follower"][1:]), int(row["leader"][1:])
+                with self.checking(subject := self.subjects[row["partition"]], ON_WIRE):
+                    if row["event"] == "fetch":
+                        subject.wire.on_fetch(follower, row)
+                    else:
+                        subject.wire.on_response(follower, leader, row)
+            return self._sees_fetches
+
+    def reach(self, partition: int, situation: str) -> None:
         if (situation, partition) not in self._seen:
             self._seen.add((situation, partition))
             self._journal.record_reached(situation)
 
     @contextlib.contextmanager
-    def _checking(self, subject: Subject, situation: str = "replicas-compared") -> Iterator[PartitionModel]:
+    def checking(self, subject: Subject, situation: str = "replicas-compared") -> Iterator[PartitionModel]:
         """Records the first violation of each partition."""
         with self._lock:
             model = subject.model
@@ -80,7 +113,7 @@ class Walk:
     def _refresh(self) -> None:
         found = self._cluster.partitions(self._topic)
         with self._lock:
-            for subject in self._subjects:
+            for subject in self.subjects:
                 subject.model.on_roles(found.get(subject.model.at.number, subject.model.roles))
 
     def has_evicted(self, node: int) -> bool:
@@ -89,24 +122,39 @@ class Walk:
 
     def is_replicated(self) -> bool:
         found = self._cluster.partitions(self._topic)
-        return all(set(roles.isr) == set(roles.replicas) for number, roles in found.items() if not self._subjects[number].reassigned)
+        return all(set(roles.isr) == set(roles.replicas) for number, roles in found.items() if not self.subjects[number].reassigned)
 
-    def inspect_metadata(self, node: int) -> None:
+    def note_missed_epochs(self, node: int) -> None:
         for number, stale in self._cluster.metadata(node, self._topic).items():
-            if node in stale.replicas and 0 <= stale.epoch <= self._subjects[number].model.roles.epoch - 2:
-                self._reach(number, "missed-epochs")
+            if node in stale.replicas and 0 <= stale.epoch <= self.subjects[number].model.roles.epoch - 2:
+                self.reach(number, "missed-epochs")
+
+    @contextlib.contextmanager
+    def moving(self) -> Iterator[None]:
+        self.steady, self.has_moved = False, True
+        try:
+            yield
+        finally:
+            self.steady, self._chosen_leaders = True, ()
+
+    def choose_leaders(self, *nodes: int) -> None:
+        """Until the round ends, these nodes share the partitions that are never reassigned. Without nodes, elections are random."""
+        self._chosen_leaders = nodes
 
     def elect(self) -> float:
         self._refresh()
         if self.steady or not self._cluster.elects:
             return 2 * TICK_S
         leaders, replicas, now = {}, {}, time.monotonic()
-        for subject in self._subjects:
+        for subject in self.subjects:
             model, roles = subject.model, subject.model.roles
             followers = [node for node in roles.isr if node != roles.leader and node not in self._cluster.absent]
             joiners = [node for node in followers if now - model.joined.get(node, 0) < 4 * TICK_S]
             rate = 0.25 if joiners or now - subject.elected_at < 5 * TICK_S else subject.election_rate  # elections come in bursts
-            if followers and self._random.random() < rate:
+            if (chosen := self._chosen_leaders) and not subject.reassigned:
+                if (node := chosen[model.at.number % len(chosen)]) in followers:
+                    leaders[model.at] = node
+            elif followers and not subject.idle and self._random.random() < rate:
                 leaders[model.at], subject.elected_at = self._random.choice(joiners or followers), now
             elif subject.reassigned and len(self._cluster.nodes) > 2 and self._random.random() < 0.08:
                 others = [node for node in self._cluster.nodes if node not in roles.replicas]
@@ -126,10 +174,10 @@ class Walk:
 
     def write(self, node: int, acks: int) -> float:
         """An absent broker gets writes for every partition, because it may not know that it was deposed."""
-        led = [one for one in self._subjects if one.model.roles.leader == node or node in self._cluster.absent]
+        led = [one for one in self.subjects if one.model.roles.leader == node or node in self._cluster.absent]
         with contextlib.ExitStack() as locks:
             sent = {}
-            for subject in (one for one in led if random.random() < 0.4 and not one.violated):
+            for subject in (one for one in led if random.random() < (0.02 if one.idle else 0.4) and not one.violated):
                 sent[subject] = batch_of({f"v{next(self._values)}": ""})
                 if acks == -1 and subject.model.roles.leader == node and subject.sending.acquire(blocking=False):
                     locks.callback(subject.sending.release)
@@ -152,66 +200,41 @@ class Walk:
             "TopicData": [{"Name": self._topic, "PartitionData": partitions}],
         }
         acknowledged = set()
-        for topic in self._cluster.call(node, "Produce", request).get("Responses", ()):
+        response = self._cluster.call(node, "Produce", request)
+        on_wire = acks == -1 and self.read_fetches()
+        for topic in response.get("Responses", ()):
             for row in topic["PartitionResponses"]:
-                subject, offset = self._subjects[row["Index"]], row["BaseOffset"]
+                subject, offset = self.subjects[row["Index"]], row["BaseOffset"]
                 if row["ErrorCode"] == Error.NOT_ENOUGH_REPLICAS:
-                    self._reach(row["Index"], "below-minimum-isr")
+                    self.reach(row["Index"], "below-minimum-isr")
                 if row["ErrorCode"]:
                     continue
                 acknowledged.add(subject)
                 if subject.unacknowledged and subject.unacknowledged[0] is sent[subject]:
                     if subject.unacknowledged[1] != node and offset < ends[subject]:
-                        self._reach(row["Index"], "retry-of-uncommitted-batch")
+                        self.reach(row["Index"], "retry-of-uncommitted-batch")
                     subject.unacknowledged, subject.sequence = None, subject.sequence + 1
-                with self._checking(subject) as model:
+                with self.checking(subject) as model:
                     if acks == 1:
                         model.on_appended(node, -1 if node in self._cluster.absent else epochs[subject], offset, *keys_of(sent[subject]))
                     else:
                         model.on_acknowledged(node, offset, *keys_of(sent[subject]))
                         text = f"n{node} acknowledged a new record at offset {offset} of {model.at}, below committed ones"
                         require(offset >= ends[subject] or "ProducerId" in sent[subject], "lost-write", text)
+                if on_wire:
+                    with self.checking(subject, ON_WIRE):
+                        subject.wire.on_acknowledged(node, offset, time.monotonic_ns())
         return acknowledged
 
     def read(self, node: int) -> float:
         any_replica = self._cluster.version("Fetch") >= FOLLOWER_FETCH
-        led = [subject for subject in self._subjects if subject.model.roles.leader == node]
-        again = random.choice(self._subjects)  # a replica may have changed what it has delivered
+        led = [subject for subject in self.subjects if subject.model.roles.leader == node]
+        again = random.choice(self.subjects)  # a replica may have changed what it has delivered
         again.positions[node] = max(0, again.positions[node] - random.randint(1, 10))
-        self._fetch(node, [one for one in self._subjects if one in led or (any_replica and random.random() < 0.3)])
+        self._fetch(node, [one for one in self.subjects if one in led or (any_replica and random.random() < 0.3)])
         if led and self._cluster.version("ListOffsets") >= 4:  # the request then carries the leader epoch
             self._list_end_offsets(node, {one.model.at.number: one.model.roles.epoch for one in led})
         return 1.5 * TICK_S * self._cluster.time_scale
-
-    def followers_report_log_ends(self) -> bool:
-        """Another broker may treat a debugging replica as a consumer, so that only leaders respond, with their high watermarks."""
-        replicas = self._cluster.partitions(self._topic)[0].replicas
-        for _ in range(10 if self._cluster.version("Metadata") >= 7 else 0):  # from then on, it has leader epochs
-            self.episode.sleep(0.2 * self._cluster.time_scale)  # the followers may not have created their logs yet
-            if all(self._log_ends(node, [0]) for node in replicas):
-                return True
-        self._journal.record_missed("isr-inspected", "the followers do not report their log ends and leader epochs")
-        return False
-
-    def _log_ends(self, node: int, numbers: Iterable[int]) -> list[codec.Values]:
-        partitions = [{"PartitionIndex": number, "Timestamp": LATEST} for number in numbers]
-        request = {"ReplicaId": DEBUGGING_REPLICA, "Topics": [{"Name": self._topic, "Partitions": partitions}]}
-        topics = self._cluster.call(node, "ListOffsets", request).get("Topics", ())
-        return [row for topic in topics for row in topic["Partitions"] if not row["ErrorCode"]]
-
-    def inspect_logs(self, node: int) -> float:
-        """Elects a replica that seems to lack a committed record. That succeeds only if it is still in the ISR."""
-        epochs = {  # a reassignment may have emptied a replica since, so then no epoch proves anything
-            one.model.at.number: -1 if one.reassigned else roles.epoch for one in self._subjects if node in (roles := one.model.roles).isr
-        }
-        sent_ns, suspects = time.monotonic_ns(), {}
-        for row in self._log_ends(node, epochs) if epochs else ():
-            with self._checking(self._subjects[row["PartitionIndex"]], "isr-inspected") as model:
-                if model.on_log_end(node, epochs[model.at.number], row["Offset"], row["LeaderEpoch"], sent_ns):
-                    suspects[model.at] = node
-        if suspects and self._cluster.elects:
-            self._cluster.elect(suspects)
-        return TICK_S * self._cluster.time_scale * (4 if self.steady else 1)
 
     def _fetch(self, node: int, subjects: list[Subject], replica_id: int = -1) -> None:
         partitions = [
@@ -220,8 +243,8 @@ class Walk:
         request = {"ReplicaId": replica_id, "Topics": [{"Topic": self._topic, "Partitions": partitions}]}
         for topic in self._cluster.call(node, "Fetch", request).get("Responses", ()) if subjects else ():
             for row in topic["Partitions"]:
-                subject = self._subjects[row["PartitionIndex"]]
-                with self._checking(subject) as model:
+                subject = self.subjects[row["PartitionIndex"]]
+                with self.checking(subject) as model:
                     for batch in () if row["ErrorCode"] else complete_batches(row):
                         offset, position = batch["BaseOffset"], subject.positions[node]
                         require(offset <= position, "poll-skip", f"n{node} delivered offset {offset} of {model.at} in place of {position}")
@@ -229,7 +252,7 @@ class Walk:
                             model.on_read(node, offset + record["OffsetDelta"], record["Key"], batch["PartitionLeaderEpoch"])
                         subject.positions[node] = max(position, offset + batch["LastOffsetDelta"] + 1)
                         if self.steady and model.roles.leader != node and replica_id == -1:
-                            self._reach(model.at.number, "follower-read")
+                            self.reach(model.at.number, "follower-read")
 
     def _list_end_offsets(self, node: int, epochs: Mapping[int, int]) -> None:
         partitions = [{"PartitionIndex": number, "CurrentLeaderEpoch": epoch, "Timestamp": LATEST} for number, epoch in epochs.items()]
@@ -238,15 +261,15 @@ class Walk:
             for row in topic["Partitions"]:
                 number = row["PartitionIndex"]
                 if row["ErrorCode"] == Error.OFFSET_NOT_AVAILABLE:
-                    self._reach(number, "end-offset-of-new-leader")
+                    self.reach(number, "end-offset-of-new-leader")
                 elif not row["ErrorCode"] and epochs[number] >= 0:
-                    with self._checking(self._subjects[number]) as model:
+                    with self.checking(self.subjects[number]) as model:
                         model.on_end_offset(node, epochs[number], row["Offset"], sent_ns)
 
     def compare_replicas(self) -> None:
         """Appends a last record to each partition, and reads every replica up to it. No other method may be running."""
         replica_id = -1 if self._cluster.version("Fetch") >= FOLLOWER_FETCH else DEBUGGING_REPLICA
-        unwritten = {subject for subject in self._subjects if not subject.violated}
+        unwritten = {subject for subject in self.subjects if not subject.violated}
 
         def is_written() -> bool:
             self._refresh()
@@ -256,19 +279,23 @@ class Walk:
             return not unwritten
 
         def unread(node: int) -> list[Subject]:
-            intact = (subject for subject in self._subjects if not subject.violated)
+            intact = (subject for subject in self.subjects if not subject.violated)
             return [one for one in intact if node in one.model.roles.isr and one.positions[node] < one.model.end]
 
         def read_on() -> int:
             """Returns the number of records that were read, or 1 if none remain."""
             self._refresh()
-            before = sum(subject.positions.total() for subject in self._subjects)
+            before = sum(subject.positions.total() for subject in self.subjects)
             for node in self._cluster.nodes:
                 self._fetch(node, unread(node), replica_id)
-            return sum(subject.positions.total() for subject in self._subjects) - before or not any(map(unread, self._cluster.nodes))
+            return sum(subject.positions.total() for subject in self.subjects) - before or not any(map(unread, self._cluster.nodes))
 
         self.episode.until(is_written, Violation("stalled", f"{self._topic} acknowledges no write although the cluster is healthy"))
-        for subject in self._subjects:
+        for subject in self.subjects:
             subject.positions.clear()
         while any(map(unread, self._cluster.nodes)):
             self.episode.until(read_on, NotReached("an in-sync replica could not be read to its end"))
+        if self.read_fetches():
+            self._journal.record_reached(ON_WIRE)
+        else:
+            self._journal.record_missed(ON_WIRE, "not checked, because the message proxy is not available or saw no fetch of a follower")

@@ -1,0 +1,93 @@
+"""Checks that the in-sync replicas of the walk's partitions have every committed record, and that every broker knows its topic."""
+
+import functools
+import time
+from collections.abc import Callable, Iterable, Mapping
+
+from ordeal.kafka import codec
+from ordeal.situations.clients.logs import LATEST
+from ordeal.situations.cluster import Roles
+from ordeal.situations.outcomes import Violation, require
+from ordeal.situations.replication.walk import DEBUGGING_REPLICA, ON_WIRE, TICK_S, Subject, Walk
+
+STAMP_SETTING = "retention.bytes"
+STAMP_BASE = 10**15  # so that retention never acts
+
+
+class Inspection:
+    def __init__(self, walk: Walk):
+        self._walk = walk
+        self._cluster, self._topic = walk.episode.cluster, walk.episode.name
+        self._listing: set[int] = set()  # the brokers that have listed the topic
+        self._followers_report = False
+
+    def loops(self) -> list[Callable[[], float]]:
+        """Each function returns a delay, after which it is to be called again."""
+        per_node = [self.inspect_logs] * (self._cluster.version("Metadata") >= 7)  # from then on, it has leader epochs
+        per_node += [self.inspect_metadata] * self._cluster.has_metadata_log
+        loops = [functools.partial(inspect, node) for inspect in per_node for node in self._cluster.nodes]
+        return [*loops, *[self.inspect_fetches] * self._cluster.has_metadata_log]
+
+    def inspect_metadata(self, node: int) -> float:
+        """Clients take an unknown topic for deleted, and reset their sequence numbers or positions."""
+        is_listed = self._cluster.lists(node, self._topic)
+        with self._walk.checking(self._walk.subjects[0], "metadata-of-absent-broker"):
+            text = f"n{node} had listed {self._topic}, and then reported that it does not exist"
+            require(is_listed is not False or node not in self._listing, "forgotten-topic", text)
+        if is_listed:
+            self._listing.add(node)
+            if node in self._cluster.absent:
+                self._walk.reach(0, "metadata-of-absent-broker")
+        return TICK_S * self._cluster.time_scale
+
+    def inspect_logs(self, node: int) -> float:
+        """Elects a replica that seems to lack a committed record. That succeeds only if it is still in the ISR."""
+        subjects, suspects = self._walk.subjects, {}
+        epochs = {  # a reassignment may have emptied a replica since, so then no epoch proves anything
+            one.model.at.number: -1 if one.reassigned else roles.epoch for one in subjects if node in (roles := one.model.roles).isr
+        }
+        sent_ns = time.monotonic_ns()
+        rows = self._log_ends(node, epochs) if epochs else []
+        # Another broker may treat a debugging replica as a consumer, so that only leaders respond, with their high watermarks.
+        if not self._walk.has_moved and any(subjects[row["PartitionIndex"]].model.roles.leader != node for row in rows):
+            self._followers_report = True
+        for row in rows if self._followers_report else ():
+            with self._walk.checking(subjects[row["PartitionIndex"]], "isr-inspected") as model:
+                if model.on_log_end(node, epochs[model.at.number], row["Offset"], row["LeaderEpoch"], sent_ns):
+                    suspects[model.at] = node
+        if suspects and self._cluster.elects:
+            self._cluster.elect(suspects)
+        return TICK_S * self._cluster.time_scale * (4 if self._walk.steady else 1)
+
+    def _log_ends(self, node: int, numbers: Iterable[int]) -> list[codec.Values]:
+        partitions = [{"PartitionIndex": number, "Timestamp": LATEST} for number in numbers]
+        request = {"ReplicaId": DEBUGGING_REPLICA, "Topics": [{"Name": self._topic, "Partitions": partitions}]}
+        topics = self._cluster.call(node, "ListOffsets", request).get("Topics", ())
+        return [row for topic in topics for row in topic["Partitions"] if not row["ErrorCode"]]
+
+    def inspect_fetches(self) -> float:
+        """Stale metadata may list a replica that has left the ISR, so a suspicion is confirmed with metadata of a known age."""
+        if self._incomplete(self._cluster.partitions(self._topic), time.monotonic_ns()):
+            node = self._cluster.any_node()
+            since_ns = self._stamp_metadata(node)
+            for subject, text in self._incomplete(self._cluster.metadata(node, self._topic), since_ns).items():
+                with self._walk.checking(subject, ON_WIRE):
+                    raise Violation("incomplete-isr", text)
+        return TICK_S / 2 * self._cluster.time_scale
+
+    def _incomplete(self, partitions: Mapping[int, Roles], since_ns: int) -> dict[Subject, str]:
+        found = {}
+        for number, roles in partitions.items() if self._walk.read_fetches() else ():
+            with self._walk.checking(subject := self._walk.subjects[number]):
+                if not subject.violated and (text := subject.wire.incomplete(set(roles.isr) - {roles.leader}, since_ns)):
+                    found[subject] = text
+        return found
+
+    def _stamp_metadata(self, node: int) -> int:
+        """Writes the time into the metadata log, and returns the latest such time that the broker has applied."""
+        resource = {"ResourceType": 2, "ResourceName": self._topic}
+        stamp = {"Name": STAMP_SETTING, "Value": str(STAMP_BASE + time.monotonic_ns())}
+        self._cluster.call(node, "IncrementalAlterConfigs", {"Resources": [resource | {"Configs": [stamp]}]})
+        described = self._cluster.call(node, "DescribeConfigs", {"Resources": [resource | {"ConfigurationKeys": [STAMP_SETTING]}]})
+        values = [row["Value"] for one in described.get("Results", ()) for row in one["Configs"] if row["Name"] == STAMP_SETTING]
+        return int(values[0]) - STAMP_BASE if values else 0
