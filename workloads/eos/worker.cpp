@@ -97,6 +97,7 @@ void Worker::transact(const std::vector<Taken>& inputs) {
   const auto fate = staged ? producer_->commit() : producer_->abort();
   if (producer_->finished()) return end("the outcome of its transaction is unknown, or it was fenced");
   if (fate != RecordedProducer::Fate::committed) return rewind(inputs);
+  ++context_.progress.member_commits;
   (void)dies_at(Point::after_commit);
 }
 
