@@ -7,6 +7,7 @@ import pytest
 from ordeal.commands import run
 from ordeal.errors import HARNESS, USAGE, OrdealError
 from ordeal.situations import catalog, rounds, settings
+from ordeal.situations.clients.logs import ended_by_repeated_marker
 from ordeal.situations.cluster import Partition, Roles
 from ordeal.situations.outcomes import FILE, Journal, Violation
 from ordeal.situations.replication.model import PartitionModel
@@ -163,6 +164,17 @@ def test_an_outage_that_outlasts_the_faults_is_noted(begin_s, heal_s, converged_
     fault = {"begin_ns": begin_s * 10**9, "heal_ns": heal_s * 10**9, "converged_ns": converged_s * 10**9}
     notes = availability.stalls({"outages": [outage]}, [fault])
     assert ["t/0 delivered no record" in note for note in notes] == [True] * is_noted
+
+
+@pytest.mark.parametrize(
+    ("log", "keys"),
+    [("x A4 y z A4 C5", "yz"), ("x A4 y A4", ""), ("x A4 y A4 A5", ""), ("x A4 y A3 C4", ""), ("x A4 y C4 A4", ""), ("y A4 C4", "")],
+)
+def test_only_a_copy_of_the_previous_marker_is_the_known_defect(log, keys):
+    """A and C are abort and commit markers, with their coordinator epochs."""
+    header = {"ProducerId": 1, "ProducerEpoch": 0}
+    batches = [header | {"Attributes": 48 if one[1:] else 16, "Records": [{"Key": one[0], "Value": one[1:]}]} for one in log.split()]
+    assert ended_by_repeated_marker(batches) == set(keys)
 
 
 def observe(*observations):

@@ -20,6 +20,7 @@ KNOWN_DEFECTS = {
     "KAFKA-12890": "a group waits forever for a member that never sends SyncGroup",
     DIVERGENCE: "a replica that is away while a tombstone or a transaction marker is compacted away never learns of it",
     "compacted-epoch": "a replica that has copied a compacted log reports too late an end for an epoch, so followers may not truncate",
+    "repeated-marker": "with transaction version 1, a late copy of a marker ends the producer's next transaction",
     "producer-snapshot": "a restarted broker knows only the last batch of each producer, and rejects the retry of an earlier one",
 }
 # Any episode with a transaction can meet this defect, so the coordinator's log identifies it.

@@ -61,6 +61,19 @@ def delivered(fetched: codec.Values) -> Iterator[Record]:
             yield from (Record(batch["BaseOffset"] + one["OffsetDelta"], one["Key"], one["Value"]) for one in batch["Records"])
 
 
+def ended_by_repeated_marker(log: Sequence[Batch]) -> set[str]:
+    """Returns the keys of transactions that a copy of the previous marker has ended, just before their own and opposite marker."""
+    found: set[str] = set()
+    for producer in {(batch["ProducerId"], batch["ProducerEpoch"]) for batch in log}:
+        own = [batch for batch in log if (batch["ProducerId"], batch["ProducerEpoch"]) == producer]
+        runs = [list(run) for _, run in itertools.groupby(own, lambda batch: batch["Attributes"] & batches.CONTROL)]
+        for before, written, after in zip(runs, runs[1:], runs[2:]):
+            if before[0]["Attributes"] & batches.CONTROL and len(set(keys_of(*after))) > 1:
+                is_copy = all(before[-1]["Records"][0][part] == after[0]["Records"][0][part] for part in ("Key", "Value"))
+                found.update(keys_of(*written) if is_copy else ())
+    return found
+
+
 class Log:
     """The part of a partition that one episode writes."""
 
@@ -156,7 +169,15 @@ class Log:
             ("duplicate", "has duplicates of", [key for key, count in Counter(found).items() if count > 1]),
             ("nonmonotonic-send", "has reordered", [key for key, other in zip(keys, found) if key != other]),
         ):
-            require(not affected, violated, f"{self.at} {problem} {', '.join(affected[:6])}")
+            if affected:
+                raise Violation(violated, f"{self.at} {problem} {', '.join(affected[:6])}", self._defect_of(affected))
+
+    def _defect_of(self, keys: Sequence[str]) -> str:
+        with contextlib.suppress(Violation, NotReached):  # the caller is explaining a violation that it will report
+            log = [batch for fetched in self.scan() for batch in complete_batches(fetched)]
+            if self._episode.transaction_version == 1 and ended_by_repeated_marker(log).issuperset(keys):
+                return "repeated-marker"
+        return ""
 
     def epoch_of(self, offset: int) -> int:
         """Returns the leader epoch of an acknowledged record."""

@@ -9,12 +9,15 @@ from ordeal.situations.outcomes import NotReached, Unsupported, require
 
 
 def _write_topic(episode: Episode) -> None:
-    if not episode.cluster.has_metadata_log:
+    cluster = episode.cluster
+    if not cluster.has_metadata_log:
         raise Unsupported("the brokers may delete a topic in the background")
-    episode.cluster.need("Metadata", 10)  # it has topic ids
+    cluster.need("Metadata", 10)  # it has topic ids
     (log,) = logs(episode, settings={})
     for _ in range(2):
         Producer(episode).write(log)
+    # Only then does a broker that lacks the topic show its deletion.
+    episode.until(lambda: all(cluster.lists(node, episode.name) for node in cluster.nodes), NotReached("a broker did not list the topic"))
 
 
 def _recreate(episode: Episode, node: int) -> tuple[Log, list[str]]:
@@ -26,7 +29,7 @@ def _recreate(episode: Episode, node: int) -> tuple[Log, list[str]]:
     def is_deleted() -> bool:
         if deletion.done():
             deletion.result().ok()
-        return all(cluster.lists(one, name) is False for one in cluster.nodes if one not in cluster.absent)
+        return {cluster.lists(one, name) for one in cluster.nodes if one not in cluster.absent} == {False}
 
     episode.until(is_deleted, NotReached("the topic was not deleted"))
     replicas = cluster.roles(at := Partition(name, 0), refresh=False).replicas
