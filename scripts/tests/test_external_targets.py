@@ -147,7 +147,7 @@ def test_a_machine_that_cannot_cut_links_of_clients_says_what_it_lacks(monkeypat
         program = tmp_path / "ordeal-nemesis"
         program.write_text(f"#!/bin/sh\necho '{text}'\n")
         program.chmod(program.stat().st_mode | stat.S_IXUSR)
-        monkeypatch.setattr(external.paths, "binary", lambda name: tmp_path / name)
+        monkeypatch.setattr("ordeal.paths.binary", lambda name: tmp_path / name)
         return external.why_no_links()
 
     able = [{"name": name, "ok": True} for name in external.NEEDED_FOR_LINKS]
