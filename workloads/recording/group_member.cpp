@@ -135,6 +135,8 @@ std::vector<Taken> GroupMember::poll(int timeout_ms, std::size_t max, std::int64
   recorder_.poll_done(time_->now(), process_, Type::ok, static_cast<std::int64_t>(batch.records.size()));
   for (const client::ConsumeError& error : batch.errors) {
     recorder_.note(fmt::format("process {}: {}: {}", process_, error.error, error.text));
+    // librdkafka then keeps its assignment but never fetches from it, so the member has to be replaced.
+    gave_up_ |= error.text.starts_with("Failed to fetch committed offsets");
     const bool lost = error.error == "OFFSET_OUT_OF_RANGE" || error.error == "_AUTO_OFFSET_RESET";
     if (!lost || !error.object || !owned_.contains(*error.object)) continue;
     lost_.insert(*error.object);
