@@ -37,14 +37,15 @@ def judge(folder: Path, promise: str | None = None) -> int:
     for name, why in unchecked(found, _names(folder, "until_checked")).items():
         if (reason := f"{name} was not checked: {why}") not in found["reasons"]:
             demote(found, "unknown", reason)
-    faults = json.loads((folder / "aggregates.json").read_bytes()).get("faults", [])
+    aggregates = json.loads((folder / "aggregates.json").read_bytes())
+    faults, measured = aggregates.get("faults", []), aggregates.get("availability", availability.NOT_MEASURED)
     if _names(folder, "situations"):
         situation_verdict.apply(found, folder, _names(folder, "accepted_defects"), faults)
     if limit_s := _limit_s(folder):
-        availability.apply_limit(found, availability_of(folder), limit_s)
+        availability.apply_limit(found, measured, limit_s)
     if notes := _of_trial(folder, "notes"):
         found["notes"] = list(map(str, notes if isinstance(notes, list) else [notes]))
-    if stalls := availability.stalls(availability_of(folder), faults):
+    if stalls := availability.stalls(measured, faults):
         found["notes"] = found.get("notes", []) + stalls
     _replace(folder / "verdict.json", found)
     return VERDICT_CODES[found["verdict"]]

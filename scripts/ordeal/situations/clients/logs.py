@@ -173,9 +173,11 @@ class Log:
                 raise Violation(violated, f"{self.at} {problem} {', '.join(affected[:6])}", self._defect_of(affected))
 
     def _defect_of(self, keys: Sequence[str]) -> str:
+        if self._episode.transaction_version != 1:
+            return ""
         with contextlib.suppress(Violation, NotReached):  # the caller is explaining a violation that it will report
             log = [batch for fetched in self.scan() for batch in complete_batches(fetched)]
-            if self._episode.transaction_version == 1 and ended_by_repeated_marker(log).issuperset(keys):
+            if ended_by_repeated_marker(log).issuperset(keys):
                 return "repeated-marker"
         return ""
 
