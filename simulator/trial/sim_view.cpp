@@ -58,7 +58,7 @@ std::unique_ptr<probes::Probe> make_probe(SimCluster& cluster, const std::string
   constexpr int kFirstProbeHost = 80;
   env::Env& env = cluster.world().add_client(client_host(kFirstProbeHost + probes::index_of(kind)));
   probes::ProbeClient client(env, std::make_unique<SimView>(cluster),
-                             cluster_config(1, cluster.options().nodes, cluster.options().config).value(), true);
+                             {cluster_config(1, cluster.options().nodes, cluster.options().config).value()});
   return std::make_unique<probes::Probe>(std::move(client), kind, transaction_version);
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/base/check.h"
 #include "broker/wire/messages/configs.h"
 #include "broker/wire/messages/elections.h"
 #include "broker/wire/messages/metadata.h"
@@ -56,7 +57,13 @@ std::vector<NodeId> random_replicas(const ProbeClient& client) {
 
 env::Task<Uuid> ensure_topic(ProbeClient* client, std::string name, PartitionId partitions, int replicas,
                              ConfigMap configs) {
+  ORDEAL_CHECK(name.starts_with(client->own_name("probe")));
   if (!client->view().topic(kNoNode, name)) {
+    if (client->is_guest()) {  // no partition goes offline, and a long trial does not pile up segments
+      replicas = 3;
+      configs.erase("segment.bytes");
+      configs.insert({{"min.insync.replicas", "2"}, {"cleanup.policy", "delete"}, {"compression.type", "producer"}});
+    }
     wire::CreateTopicsRequest request{.timeout_ms = kAdminTimeoutMs};
     const auto factor =
         static_cast<std::int16_t>(std::min<std::ptrdiff_t>(replicas, std::ssize(client->view().registered())));
@@ -64,7 +71,9 @@ env::Task<Uuid> ensure_topic(ProbeClient* client, std::string name, PartitionId 
     configs.insert({{"retention.bytes", "-1"}, {"retention.ms", "-1"}, {"message.timestamp.type", "CreateTime"}});
     if (!client->is_ordeal() && configs.erase("segment.bytes") > 0) configs["segment.ms"] = "2000";  // at least 1 MB
     for (const auto& [key, value] : configs) topic.configs.push_back({key, value});
-    co_await client->administer(std::move(request), 7);
+    const auto response = co_await client->administer(std::move(request), 7);
+    if (response && !response->topics.empty())
+      client->require_permission(response->topics[0].error_code, "CreateTopics");
   }
   co_return client->existing_topic(name).id;
 }
@@ -88,6 +97,7 @@ env::Task<TopicPartition> find_coordinator(ProbeClient* client, std::string topi
 }
 
 env::Task<> reconfigure(ProbeClient* client, TopicPartition at) {
+  ORDEAL_CHECK(!client->is_guest());
   const PartitionView partition = client->existing_partition(at);
   if (has_internal_prefix(at.topic) || client->one_in(4)) {
     if (!partition.is_moving) co_await elect(client, at, partition.replicas);

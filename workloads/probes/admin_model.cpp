@@ -13,13 +13,11 @@ namespace ordeal::probes {
 namespace {
 
 constexpr const char* kAdminValidation = "AdminValidation";
-constexpr const char* kAdminTopic = "probe.admin";
-constexpr const char* kAbsentTopic = "probe-absent";
 constexpr const char* kUnsetKey = "file.delete.delay.ms";
 constexpr std::int32_t kAdminPartitions = 2;
 constexpr std::int32_t kForwardTimeoutMs = 3000;
 constexpr std::int8_t kSetForTopic = 1;
-constexpr NodeId kAbsentBroker = 99;
+constexpr NodeId kAbsentBroker = 99;  // situations/probes.py checks that
 
 template <class Entry>
 struct AdminCase {
@@ -32,17 +30,17 @@ class AdminModel final : public Model {
  public:
   explicit AdminModel(const ModelOptions& options) : client_(options.client) {}
 
-  env::Task<> begin() override { co_await ensure_topic(client_, kAdminTopic, kAdminPartitions, 3); }
+  env::Task<> begin() override { co_await ensure_topic(client_, topic_, kAdminPartitions, 3); }
 
   env::Task<> observe() override {
     client_->locate(at_);
     broker_ = client_->view().leader_of(at_).node;
-    const wire::DescribeConfigsRequest request{{{kTopicResource, kAdminTopic, std::vector<std::string>{kUnsetKey}}}};
+    const wire::DescribeConfigsRequest request{{{kTopicResource, topic_, std::vector<std::string>{kUnsetKey}}}};
     const auto described = (co_await client_->call(at_, request, 4)).results.at(0);
     client_->expect_success(described.error_code, kAdminValidation, "DescribeConfigs");
     require(
-        !client_->topic_at(at_, kAbsentTopic) &&
-            std::ssize(client_->existing_topic(kAdminTopic, broker_).partitions) == kAdminPartitions &&
+        !client_->topic_at(at_, absent_topic_) &&
+            std::ssize(client_->existing_topic(topic_, broker_).partitions) == kAdminPartitions &&
             std::ranges::none_of(described.configs, [](const auto& one) { return one.config_source == kSetForTopic; }),
         kAdminValidation, "a request that was refused or only validated has changed the metadata");
   }
@@ -70,20 +68,20 @@ class AdminModel final : public Model {
   env::Task<> create_topic() {
     using Case = AdminCase<wire::CreateTopicsRequest::CreatableTopic>;
     const std::vector<Case> cases{
-        {"a new topic", {kAbsentTopic, 1, 1}, none},
-        {"an existing topic", {kAdminTopic, 1, 1}, topic_already_exists},
-        {"an invalid name", {"probe absent", 1, 1}, invalid_topic_exception},
-        {"a colliding name", {"probe_admin", 1, 1}, invalid_topic_exception},
-        {"no partition", {kAbsentTopic, 0, 1}, invalid_partitions},
-        {"no replica", {kAbsentTopic, 1, 0}, invalid_replication_factor},
-        {"too many replicas", {kAbsentTopic, 1, kAbsentBroker}, invalid_replication_factor},
-        {"an assignment and a partition count", {kAbsentTopic, 1, -1, {{0, {broker_}}}}, invalid_request},
-        {"an assignment and a replication factor", {kAbsentTopic, -1, 1, {{0, {broker_}}}}, invalid_request},
-        {"a missing partition", {kAbsentTopic, -1, -1, {{1, {broker_}}}}, invalid_replica_assignment},
-        {"a repeated partition", {kAbsentTopic, -1, -1, {{0, {broker_}}, {0, {broker_}}}}, invalid_replica_assignment},
-        {"a repeated replica", {kAbsentTopic, -1, -1, {{0, {broker_, broker_}}}}, invalid_replica_assignment},
-        {"an unknown broker", {kAbsentTopic, -1, -1, {{0, {broker_, kAbsentBroker}}}}, invalid_replica_assignment},
-        {"an invalid setting", {kAbsentTopic, 1, 1, {}, {{kUnsetKey, "soon"}}}, invalid_config}};
+        {"a new topic", {absent_topic_, 1, 1}, none},
+        {"an existing topic", {topic_, 1, 1}, topic_already_exists},
+        {"an invalid name", {client_->own_name("probe absent"), 1, 1}, invalid_topic_exception},
+        {"a colliding name", {client_->own_name("probe_admin"), 1, 1}, invalid_topic_exception},
+        {"no partition", {absent_topic_, 0, 1}, invalid_partitions},
+        {"no replica", {absent_topic_, 1, 0}, invalid_replication_factor},
+        {"too many replicas", {absent_topic_, 1, kAbsentBroker}, invalid_replication_factor},
+        {"an assignment and a partition count", {absent_topic_, 1, -1, {{0, {broker_}}}}, invalid_request},
+        {"an assignment and a replication factor", {absent_topic_, -1, 1, {{0, {broker_}}}}, invalid_request},
+        {"a missing partition", {absent_topic_, -1, -1, {{1, {broker_}}}}, invalid_replica_assignment},
+        {"a repeated partition", {absent_topic_, -1, -1, {{0, {broker_}}, {0, {broker_}}}}, invalid_replica_assignment},
+        {"a repeated replica", {absent_topic_, -1, -1, {{0, {broker_, broker_}}}}, invalid_replica_assignment},
+        {"an unknown broker", {absent_topic_, -1, -1, {{0, {broker_, kAbsentBroker}}}}, invalid_replica_assignment},
+        {"an invalid setting", {absent_topic_, 1, 1, {}, {{kUnsetKey, "soon"}}}, invalid_config}};
     const Case chosen = client_->pick(cases);
     const wire::CreateTopicsRequest request{{chosen.entry}, kForwardTimeoutMs, chosen.expected == none};
     const auto response = co_await client_->call(at_, request, client_->version(4, 7));
@@ -94,13 +92,13 @@ class AdminModel final : public Model {
     using Assignments = std::vector<wire::CreatePartitionsRequest::CreatePartitionsAssignment>;
     using Case = AdminCase<wire::CreatePartitionsRequest::CreatePartitionsTopic>;
     const std::vector<Case> cases{
-        {"one more partition", {kAdminTopic, kAdminPartitions + 1}, none},
-        {"an unknown topic", {kAbsentTopic, 2}, unknown_topic_or_partition},
-        {"the current count", {kAdminTopic, kAdminPartitions}, invalid_partitions},
-        {"a lower count", {kAdminTopic, kAdminPartitions - 1}, invalid_partitions},
-        {"too few assignments", {kAdminTopic, kAdminPartitions + 1, Assignments{}}, invalid_replica_assignment},
+        {"one more partition", {topic_, kAdminPartitions + 1}, none},
+        {"an unknown topic", {absent_topic_, 2}, unknown_topic_or_partition},
+        {"the current count", {topic_, kAdminPartitions}, invalid_partitions},
+        {"a lower count", {topic_, kAdminPartitions - 1}, invalid_partitions},
+        {"too few assignments", {topic_, kAdminPartitions + 1, Assignments{}}, invalid_replica_assignment},
         {"an unknown broker",
-         {kAdminTopic, kAdminPartitions + 1, Assignments{{{kAbsentBroker}}}},
+         {topic_, kAdminPartitions + 1, Assignments{{{kAbsentBroker}}}},
          invalid_replica_assignment}};
     const Case chosen = client_->pick(cases);
     const wire::CreatePartitionsRequest request{{chosen.entry}, kForwardTimeoutMs, chosen.expected == none};
@@ -121,7 +119,7 @@ class AdminModel final : public Model {
         {"an element of a list", {{"cleanup.policy", kAppend, "compact"}}, none},
         {"an element of a number", {{kUnsetKey, kAppend, "1"}}, invalid_config}};
     const Case chosen = client_->pick(cases);
-    const wire::IncrementalAlterConfigsRequest request{{{kTopicResource, kAdminTopic, chosen.entry}},
+    const wire::IncrementalAlterConfigsRequest request{{{kTopicResource, topic_, chosen.entry}},
                                                        chosen.expected == none};
     const auto response = co_await client_->call(at_, request, client_->version(0, 1));
     client_->expect(response.responses.at(0).error_code, {chosen.expected}, kAdminValidation,
@@ -137,7 +135,7 @@ class AdminModel final : public Model {
         {"a repeated replica", {1, Replicas{broker_, broker_}}, invalid_replica_assignment},
         {"an unknown broker", {1, Replicas{broker_, kAbsentBroker}}, invalid_replica_assignment}};
     const Case chosen = client_->pick(cases);
-    const wire::AlterPartitionReassignmentsRequest request{kForwardTimeoutMs, true, {{kAdminTopic, {chosen.entry}}}};
+    const wire::AlterPartitionReassignmentsRequest request{kForwardTimeoutMs, true, {{topic_, {chosen.entry}}}};
     const auto response = co_await client_->call(at_, request, client_->version(0, 1));
     const ErrorCode error =
         response.responses.empty() ? response.error_code : response.responses[0].partitions.at(0).error_code;
@@ -145,14 +143,16 @@ class AdminModel final : public Model {
   }
 
   env::Task<> delete_topic() {
-    const wire::DeleteTopicsRequest request{{{kAbsentTopic}}, {kAbsentTopic}, kForwardTimeoutMs};
+    const wire::DeleteTopicsRequest request{{{absent_topic_}}, {absent_topic_}, kForwardTimeoutMs};
     const auto response = co_await client_->call(at_, request, client_->version(1, 6));
     client_->expect(response.responses.at(0).error_code, {unknown_topic_or_partition}, kAdminValidation,
                     "DeleteTopics for an unknown topic");
   }
 
   ProbeClient* client_;
-  TopicPartition at_{kAdminTopic, 0};  // its leader receives the requests
+  std::string topic_ = client_->own_name("probe.admin");
+  std::string absent_topic_ = client_->own_name("probe-absent");
+  TopicPartition at_{topic_, 0};  // its leader receives the requests
   NodeId broker_ = kNoNode;
 };
 

@@ -14,7 +14,6 @@ namespace {
 
 constexpr const char* kClassicRebalance = "ClassicRebalance";
 constexpr const char* kClassicFencing = "MemberFencing";
-constexpr const char* kClassicTopic = "probe-classic";
 constexpr Duration kLongSession = 10s;
 constexpr Duration kShortTimeout = 1200ms;
 constexpr std::size_t kClassicMembersMax = 4;
@@ -28,7 +27,7 @@ class ClassicGroupModel final : public Model {
         rebalance_timeout_(client_->one_in(3) ? kShortTimeout : kLongSession) {}
 
   env::Task<> begin() override {
-    co_await ensure_topic(client_, kClassicTopic, 2, 1);
+    co_await ensure_topic(client_, topic_, 2, 1);
     co_await offsets_.find_coordinator();
     co_await add_member(kLongSession);
   }
@@ -99,14 +98,14 @@ class ClassicGroupModel final : public Model {
   [[nodiscard]] Committer identity_of(const Member& member) const {
     return {member.id, member.instance_id, generation_};
   }
-  [[nodiscard]] TopicPartition any_partition() const { return {kClassicTopic, client_->one_in(2) ? 0 : 1}; }
+  [[nodiscard]] TopicPartition any_partition() const { return {topic_, client_->one_in(2) ? 0 : 1}; }
   [[nodiscard]] std::string describe(const char* request, const Member& member) const {
     return fmt::format("{} of {} in generation {}", request, member.id, generation_);
   }
 
   void resubscribe(Member* member) {
     const std::string unique = std::to_string(++subscriptions_);
-    member->metadata = wire::encode_subscription({{kClassicTopic}, Bytes(unique.begin(), unique.end())});
+    member->metadata = wire::encode_subscription({{topic_}, Bytes(unique.begin(), unique.end())});
     member->prefers_sticky = !knows_all_protocols_ || !client_->one_in(4);
   }
 
@@ -367,6 +366,7 @@ class ClassicGroupModel final : public Model {
   }
 
   env::Task<> expire_session() {
+    if (client_->is_guest()) co_return;  // its minimum session timeout is usually longer
     co_await add_member(kShortTimeout);
     if (members_.size() == 1 || members_.back().session != kShortTimeout) throw Inconclusive{};
     co_await expect_heartbeat(&members_.back(), ErrorCode::none);
@@ -407,6 +407,7 @@ class ClassicGroupModel final : public Model {
   }
 
   ProbeClient* client_;
+  std::string topic_ = client_->own_name("probe-classic");
   std::string group_;
   ProbeGroup offsets_;
   Duration rebalance_timeout_;

@@ -20,7 +20,7 @@ env::Task<ErrorCode> ProbeGroup::commit(Committer committer, TopicPartition at) 
   const Uuid topic_id = client_->topic_id_at(coordinator_, at.topic);
   wire::OffsetCommitRequest request{group_, committer.generation, committer.member_id, committer.instance_id};
   request.topics.push_back({at.topic, topic_id, {{at.partition, offset}}});
-  const std::int16_t version = client_->version(9, 10);
+  const std::int16_t version = client_->supported("OffsetCommit", client_->version(9, 10));
   const auto response = co_await client_->call(coordinator_, std::move(request), version);
   const auto& result = response.topics.at(0);
   require((version < 10 ? result.name == at.topic : result.topic_id == topic_id) &&

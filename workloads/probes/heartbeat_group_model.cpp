@@ -17,7 +17,6 @@ namespace {
 constexpr const char* kMembership = "Membership";
 constexpr const char* kAssignment = "Assignment";
 constexpr const char* kMemberFencing = "MemberFencing";
-constexpr std::array kGroupTopics{"probe-a", "probe-b", "probe-c"};  // the last one is created while members subscribe
 constexpr std::size_t kHeartbeatMembersMax = 5;
 constexpr std::size_t kGroupPartitionsMax = 5;
 
@@ -36,12 +35,12 @@ class HeartbeatGroupModel final : public Model {
   }
 
   env::Task<> begin() override {
-    std::ignore = client_->view().topic(kNoNode, kGroupTopics[2]);  // so that the view follows it
-    co_await ensure_topic(client_, kGroupTopics[0], 2, 1);
-    co_await ensure_topic(client_, kGroupTopics[1], 2, 1);
+    std::ignore = client_->view().topic(kNoNode, topics_[2]);  // so that the view follows it
+    co_await ensure_topic(client_, topics_[0], 2, 1);
+    co_await ensure_topic(client_, topics_[1], 2, 1);
     co_await offsets_.find_coordinator();
     if constexpr (!kShared) {  // a group without offsets would be deleted whenever it is empty
-      const TopicPartition kept{kGroupTopics[1], 0};
+      const TopicPartition kept{topics_[1], 0};
       const ErrorCode error = co_await offsets_.commit(Committer(), kept);
       client_->expect_success(error, kMemberFencing, "a commit to a new group");
     }
@@ -140,14 +139,14 @@ class HeartbeatGroupModel final : public Model {
     return std::ranges::count(member.topics, topic) > 0;
   }
   [[nodiscard]] TopicPartition any_partition() const {
-    return {kGroupTopics.at(client_->random().below(2)), client_->one_in(2) ? 0 : 1};
+    return {topics_.at(client_->random().below(2)), client_->one_in(2) ? 0 : 1};
   }
 
   void subscribe(Member* member) {
     member->topics.clear();
-    for (const char* topic : kGroupTopics)
+    for (const std::string& topic : topics_)
       if (!client_->one_in(4)) member->topics.emplace_back(topic);
-    if (member->topics.empty()) member->topics.emplace_back(kGroupTopics[0]);
+    if (member->topics.empty()) member->topics.emplace_back(topics_[0]);
     // Kafka resolves patterns in the background, up to ten seconds later.
     member->uses_pattern = !kShared && !member->is_classic && client_->one_in(3) && client_->is_ordeal();
   }
@@ -396,9 +395,9 @@ class HeartbeatGroupModel final : public Model {
 
   env::Task<> administer() {
     const std::uint64_t choice = client_->random().below(5);
-    const TopicPartition at{kGroupTopics.at(client_->random().below(2)), 1};
+    const TopicPartition at{topics_.at(client_->random().below(2)), 1};
     if (choice == 0) {
-      co_await ensure_topic(client_, kGroupTopics[2], 1, 1);
+      co_await ensure_topic(client_, topics_[2], 1, 1);
     } else if (choice < 3) {
       const auto topic = client_->view().topic(kNoNode, at.topic);
       if (topic && topic->partitions.size() < kGroupPartitionsMax) co_await add_partition(client_, at.topic);
@@ -442,7 +441,7 @@ class HeartbeatGroupModel final : public Model {
 
   [[nodiscard]] std::map<std::string, std::size_t> topic_sizes() const {
     std::map<std::string, std::size_t> sizes;
-    for (const char* name : kGroupTopics)
+    for (const std::string& name : topics_)
       if (const auto topic = client_->topic_at(offsets_.coordinator(), name)) sizes[name] = topic->partitions.size();
     return sizes;
   }
@@ -494,6 +493,9 @@ class HeartbeatGroupModel final : public Model {
   }
 
   ProbeClient* client_;
+  // The last one is created while members subscribe.
+  std::array<std::string, 3> topics_{client_->own_name("probe-a"), client_->own_name("probe-b"),
+                                     client_->own_name("probe-c")};
   std::string group_;
   std::conditional_t<kShared, ShareGroupConfig, ConsumerGroupConfig> config_;
   ProbeGroup offsets_;

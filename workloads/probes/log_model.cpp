@@ -21,7 +21,7 @@ class LogModel final : public Model {
   explicit LogModel(const ModelOptions& options)
       : client_(options.client),
         name_(options.name),
-        log_(*client_, {"probe-log", 0}),
+        log_(*client_, {client_->own_name("probe-log"), 0}),
         first_timestamp_(client_->env().scheduler.wall_ms() + WallMs{10'000} * options.number) {}
 
   env::Task<> begin() override {

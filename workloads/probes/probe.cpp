@@ -10,6 +10,7 @@ namespace ordeal::probes {
 namespace {
 
 constexpr int kBurstsPerModel = 50;
+constexpr int kGuestBackoffMax = 40;
 constexpr Duration kObserveTimeout = 1s;  // short, so that a new leader is found soon
 constexpr Duration kStepTimeout = 6s;     // a write waits until a failed follower has left the ISR
 constexpr Duration kRetryAfter = 150ms;
@@ -62,8 +63,8 @@ void Probe::start() {
 env::Task<> Probe::run() {
   while (is_running_) {
     const int number = ++models_;
-    const ModelOptions options{&client_, number, fmt::format("probe-{}-{}", kind_, number), transaction_version_,
-                               &transactional_ids_};
+    const ModelOptions options{&client_, number, client_.own_name(fmt::format("probe-{}-{}", kind_, number)),
+                               transaction_version_, &transactional_ids_};
     const std::unique_ptr<Model> model = kFactories.at(static_cast<std::size_t>(index_of(kind_)))(options);
     std::optional<Violation> found;
     try {
@@ -83,13 +84,14 @@ env::Task<> Probe::run() {
         co_return;
       }
     }
-    co_await client_.sleep(kRetryAfter);
+    // Each model leaves a group or transactional ids behind.
+    co_await client_.sleep(client_.is_guest() ? kRetryAfter * std::min(number, kGuestBackoffMax) : kRetryAfter);
   }
 }
 
 env::Task<> Probe::run(Model* model) {
   const auto valid_until = [model] { return model->valid_until(); };
-  client_.limit(kObserveTimeout, valid_until);
+  client_.limit(client_.is_guest() ? kStepTimeout : kObserveTimeout, valid_until);  // a first rebalance may be delayed
   co_await client_.view().refresh();
   co_await model->begin();
   co_await require_same_leaders();

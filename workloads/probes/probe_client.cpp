@@ -8,8 +8,29 @@ void require(bool condition, const char* invariant, const std::string& text) {
   if (!condition) throw Violation{invariant, text};
 }
 
+std::int16_t ProbeClient::supported(std::string_view api, std::int16_t version) const {
+  const auto newest = profile_.newest_versions.find(api.substr(0, api.rfind("Request")));
+  return newest == profile_.newest_versions.end() ? version : std::min(version, newest->second);
+}
+
+void ProbeClient::require_permission(ErrorCode error, const std::string& request) const {
+  using enum ErrorCode;
+  constexpr std::array kDenials{topic_authorization_failed,
+                                group_authorization_failed,
+                                cluster_authorization_failed,
+                                transactional_id_authorization_failed,
+                                policy_violation,
+                                topic_deletion_disabled,
+                                invalid_session_timeout,
+                                invalid_transaction_timeout,
+                                unsupported_assignor};
+  if (is_guest() && std::ranges::count(kDenials, error) > 0)
+    throw Violation{kNotPermitted, fmt::format("{} returned {}", request, wire::error_name(error))};
+}
+
 void ProbeClient::expect_refusal(ErrorCode error, const char* invariant, const std::string& request, Site site) {
   note(fmt::format("{} returned {}", request, wire::error_name(error)));
+  require_permission(error, request);
   expect_unless_faulty(!wire::is_retriable(error), steps_.back(), site);
   require(error != ErrorCode::none, invariant, request + " was accepted");
 }
@@ -19,6 +40,7 @@ void ProbeClient::expect(ErrorCode error, std::initializer_list<ErrorCode> allow
   const auto outcome = [](ErrorCode code) { return code == ErrorCode::none ? "success" : wire::error_name(code); };
   note(fmt::format("{} returned {}", request, outcome(error)));
   if (std::ranges::count(allowed, error) > 0) return failures_.note_success(site);
+  require_permission(error, request);
   const std::string text = fmt::format("{} instead of {}", steps_.back(), outcome(*allowed.begin()));
   require(wire::is_retriable(error), invariant, text);
   expect_unless_faulty(false, text, site);

@@ -26,6 +26,17 @@ struct Violation {
   Instant at{};
 };
 
+// The invariant of a Violation that is none: a user's cluster does not permit what the probe needs.
+inline constexpr const char* kNotPermitted = "NotPermitted";
+
+// What the models may assume of the brokers.
+struct BrokerProfile {
+  BrokerConfig config;
+  bool is_ordeal = true;
+  std::string guest_prefix;  // on a user's cluster: of every topic, group and transactional id that may be changed
+  std::map<std::string, std::int16_t, std::less<>> newest_versions;  // by API; one that is absent has no limit
+};
+
 // Brokers' clocks drift. A timer has surely not fired before the first of these, and surely after the second.
 constexpr Duration earliest(Duration timeout) { return timeout * 7 / 10; }
 constexpr Duration latest(Duration timeout) { return timeout * 13 / 10; }
@@ -43,16 +54,20 @@ class ProbeClient {
     std::int16_t version = 0;
   };
 
-  ProbeClient(env::Env& env, std::unique_ptr<ClusterView> view, BrokerConfig config, bool is_ordeal)
-      : env_(&env), view_(std::move(view)), config_(std::move(config)), is_ordeal_(is_ordeal) {}
+  ProbeClient(env::Env& env, std::unique_ptr<ClusterView> view, BrokerProfile profile)
+      : env_(&env), view_(std::move(view)), profile_(std::move(profile)) {}
 
   // Ordeal's broker does some things at once that Apache Kafka may do later or not at all.
-  [[nodiscard]] bool is_ordeal() const { return is_ordeal_; }
+  [[nodiscard]] bool is_ordeal() const { return profile_.is_ordeal; }
+  // Other clients may be at work, so nothing may put their data or the brokers' resources at risk.
+  [[nodiscard]] bool is_guest() const { return !profile_.guest_prefix.empty(); }
+  [[nodiscard]] std::string own_name(const std::string& name) const { return profile_.guest_prefix + name; }
+  [[nodiscard]] std::int16_t supported(std::string_view api, std::int16_t version) const;  // it, or the newest before
   [[nodiscard]] ClusterView& view() const { return *view_; }
   [[nodiscard]] env::Env& env() const { return *env_; }
   [[nodiscard]] Random& random() const { return env_->random; }
   [[nodiscard]] Instant now() const { return env_->scheduler.now(); }
-  [[nodiscard]] const BrokerConfig& config() const { return config_; }
+  [[nodiscard]] const BrokerConfig& config() const { return profile_.config; }
   [[nodiscard]] env::Task<> sleep(Duration duration) const { co_await env_->scheduler.sleep_for(duration); }
   [[nodiscard]] bool one_in(std::uint64_t n) const { return random().chance(1, n); }
   [[nodiscard]] std::int16_t version(int oldest, int newest) const {
@@ -71,6 +86,7 @@ class ProbeClient {
     expect(error, {ErrorCode::none}, invariant, request, site);
   }
   void expect_refusal(ErrorCode error, const char* invariant, const std::string& request, Site site = Site::current());
+  void require_permission(ErrorCode error, const std::string& request) const;
   // For a condition that only a fault can make false. That is inconclusive.
   void expect_unless_faulty(bool condition, const std::string& failure, Site site = Site::current());
   [[nodiscard]] RetriableFailures& failures() { return failures_; }
@@ -100,6 +116,7 @@ class ProbeClient {
   template <class Request>
   env::Task<Pending<Request>> send(TopicPartition at, Request request, std::int16_t version, int lane) {
     const std::shared_ptr<channel::KafkaChannel> channel = co_await connect(leaders_.at(at).node, lane);
+    version = supported(Request::kName, version);
     co_return Pending<Request>{std::move(at), channel, channel->start(request, version), version};
   }
   template <class Request>
@@ -117,14 +134,19 @@ class ProbeClient {
     co_return co_await receive(std::move(pending));
   }
 
-  // Sends a request to any broker, and ignores the outcome.
+  // Sends a request to any broker, and returns the response if there is one.
   template <class Request>
-  env::Task<> administer(Request request, std::int16_t version) {
+  env::Task<std::optional<typename Request::Response>> administer(Request request, std::int16_t version) {
     const std::vector<NodeId> nodes = view_->nodes();
     const Instant deadline = now() + kAdminTimeout;
     const auto channel = co_await open(pick(nodes), deadline);
-    if (channel) (void)co_await channel->call(std::move(request), version, deadline);
+    std::optional<typename Request::Response> response;
+    if (channel) {
+      auto received = co_await channel->call(std::move(request), supported(Request::kName, version), deadline);
+      if (received) response = std::move(*received);
+    }
     co_await view_->refresh();
+    co_return response;
   }
 
  private:
@@ -140,8 +162,7 @@ class ProbeClient {
 
   env::Env* env_;
   std::unique_ptr<ClusterView> view_;
-  BrokerConfig config_;
-  bool is_ordeal_;
+  BrokerProfile profile_;
   std::deque<std::string> steps_;
   Duration timeout_{};
   std::function<Instant()> valid_until_;

@@ -21,7 +21,7 @@ class SharePartitionModel final : public Model {
       : client_(options.client),
         group_(options.name),
         config_(share_group_config(client_->config(), {})),
-        log_(*client_, {"probe-share-partition", 0}) {}
+        log_(*client_, {client_->own_name("probe-share-partition"), 0}) {}
 
   // The group starts after the first record, which may be within a batch.
   env::Task<> begin() override {

@@ -16,7 +16,6 @@ namespace {
 constexpr const char* kTxnResponses = "TxnResponses";
 constexpr const char* kTxnFencing = "TxnFencing";
 constexpr const char* kTxnVisibility = "TxnVisibility";
-constexpr const char* kTransactionalTopic = "probe-transactions";
 constexpr Duration kShortTransaction = 1500ms;
 constexpr Duration kMarkersWithin = 4s;
 
@@ -27,16 +26,16 @@ class TransactionModel final : public Model {
         name_(options.name),
         is_v2_(options.transaction_version >= 2),
         ids_(options.transactional_ids),
-        timeout_(client_->one_in(3) ? kShortTransaction : 8s),
+        timeout_(client_->one_in(3) && !client_->is_guest() ? kShortTransaction : 8s),
         offsets_(*client_, name_),
-        logs_{{{{*client_, {kTransactionalTopic, 0}}}, {{*client_, {kTransactionalTopic, 1}}}}} {}
+        logs_{{{{*client_, {topic_, 0}}}, {{*client_, {topic_, 1}}}}} {}
 
   env::Task<> begin() override {
     ConfigMap configs{{"segment.bytes", "1024"}};
     if (client_->one_in(2) && client_->is_ordeal())  // Kafka removes markers that an absent replica has not seen
       configs.insert(
           {{"cleanup.policy", "compact"}, {"min.cleanable.dirty.ratio", "0.01"}, {"delete.retention.ms", "1500"}});
-    co_await ensure_topic(client_, kTransactionalTopic, 2, 3, configs);
+    co_await ensure_topic(client_, topic_, 2, 3, configs);
     co_await offsets_.find_coordinator();
     while (!ids_->empty()) {  // aborts what earlier models have left open
       Producer earlier{.id = *ids_->begin()};
@@ -47,7 +46,7 @@ class TransactionModel final : public Model {
     }
     for (PartitionId number = 0; Producer & producer : producers_) {
       producer.id = fmt::format("{}-{}", name_, number);
-      producer.input = {kTransactionalTopic, number++};
+      producer.input = {topic_, number++};
       producer.coordinator = co_await find_coordinator(client_, kTransactionTopic, producer.id);
       ids_->insert(producer.id);
       co_await restart(&producer);
@@ -64,7 +63,8 @@ class TransactionModel final : public Model {
     Producer* producer = &client_->pick(producers_);
     const std::uint64_t choice = client_->random().below(20);
     if (choice < 6) return write(producer, &client_->pick(logs_));
-    if (choice < 8) return commit_offset(producer);
+    // A transaction that hangs in the offsets topic would stop its compaction for all groups.
+    if (choice < 8 && !client_->is_guest()) return commit_offset(producer);
     if (choice < 12 && producer->is_open) return end_while_read(producer, client_->random().chance(2, 3));
     if (choice == 11 && is_v2_) return end(producer, false);  // of an empty transaction
     if (choice == 12) return producer->is_open || client_->one_in(2) ? restart(producer) : bump_epoch(producer);
@@ -270,6 +270,7 @@ class TransactionModel final : public Model {
   env::Task<> send_late_marker(Producer* producer, Log* log) {
     const auto epoch = static_cast<ProducerEpoch>(producer->identity.epoch - (is_v2_ ? 0 : 1));
     if (uncommitted_in(*producer, *log).empty() || epoch < 0) co_return;
+    if (client_->is_guest() || client_->supported("WriteTxnMarkers", 2) < 2) co_return;
     const TopicPartition& at = log->requests.at();
     const wire::WriteTxnMarkersRequest request{{{producer->identity.id,
                                                  epoch,
@@ -341,6 +342,7 @@ class TransactionModel final : public Model {
     if (choice == 0) {
       error = co_await produce(producer, zombie, &client_->pick(logs_));
     } else if (choice == 1) {
+      if (client_->is_guest()) co_return;
       error = co_await send_offset(producer, zombie);
     } else if (choice == 2) {
       error = (co_await send_end(producer, zombie, client_->one_in(2))).error_code;
@@ -439,6 +441,7 @@ class TransactionModel final : public Model {
   }
 
   ProbeClient* client_;
+  std::string topic_ = client_->own_name("probe-transactions");
   std::string name_;
   bool is_v2_;
   std::set<std::string>* ids_;

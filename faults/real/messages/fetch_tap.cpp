@@ -25,16 +25,31 @@ void FetchTap::received(Side from, ByteView bytes, Instant now) {
   if (!has_frames_) return;
   route_["t"] = now.time_since_epoch().count();
   Bytes& buffer = incomplete_.at(static_cast<std::size_t>(from));
-  buffer.insert(buffer.end(), bytes.begin(), bytes.end());
-  while (buffer.size() >= kLengthBytes) {
+  std::size_t& unwanted = unwanted_.at(static_cast<std::size_t>(from));
+  const auto take = [&bytes](std::size_t most) {
+    const ByteView taken = bytes.first(std::min(most, bytes.size()));
+    bytes = bytes.subspan(taken.size());
+    return taken;
+  };
+  const auto fill = [&](std::size_t size) {
+    const ByteView taken = take(size - std::min(size, buffer.size()));
+    buffer.insert(buffer.end(), taken.begin(), taken.end());
+    return buffer.size() >= size;
+  };
+  for (;; buffer.clear()) {
+    unwanted -= take(unwanted).size();
+    if (!fill(kLengthBytes)) return;
     const std::size_t size = load_be<std::uint32_t>(buffer.data());
     has_frames_ = size <= kFrameMax;
     if (!has_frames_) return record({{"event", "undecoded"}, {"error", "the bytes are not Kafka frames"}});
-    if (buffer.size() < kLengthBytes + size) return;
-    const Slice frame(nullptr, ByteView(buffer).subspan(kLengthBytes, size));
+    if (topic_->name.empty()) {
+      unwanted = size;
+      continue;
+    }
+    if (!fill(kLengthBytes + size)) return;
+    const Slice frame(nullptr, ByteView(buffer).subspan(kLengthBytes));
     const Status decoded = from == Side::client ? on_request(frame) : on_response(frame);
     if (!decoded) record({{"event", "undecoded"}, {"error", decoded.error().text}});
-    buffer.erase(buffer.begin(), buffer.begin() + static_cast<std::ptrdiff_t>(kLengthBytes + size));
   }
 }
 

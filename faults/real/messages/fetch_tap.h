@@ -41,7 +41,8 @@ class FetchTap {
 
   const TappedTopic* topic_;
   nlohmann::json route_;
-  std::array<Bytes, 2> incomplete_;  // by side
+  std::array<Bytes, 2> incomplete_;        // by side
+  std::array<std::size_t, 2> unwanted_{};  // the remaining bytes of a frame that began before the topic was chosen
   bool has_frames_ = true;
   Positions session_;                        // an incremental request omits the unchanged partitions
   std::map<std::int32_t, Pending> pending_;  // by correlation id

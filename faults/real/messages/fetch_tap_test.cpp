@@ -42,6 +42,23 @@ TEST_CASE("fetch tap: a response has the position that its session had when the 
   }
 }
 
+TEST_CASE("fetch tap: recording begins with the first frame after the topic is chosen") {
+  Tapped link;
+  wire::FetchRequest request;
+  request.replica_id = 2;
+  request.topics = {{"t", link.topic.id, {{3, 7, 40, 6}}}};
+  const Bytes frame = wire::encode_request({1, 12, 1, ""}, request);
+  Bytes stream;
+  for (int copy = 0; copy < 4; ++copy) stream.insert(stream.end(), frame.begin(), frame.end());
+  link.topic.name.clear();
+  link.tap.received(Side::client, ByteView(stream).first(frame.size() + 9), Instant{1s});
+  link.topic.name = "t";
+  link.tap.received(Side::client, ByteView(stream).subspan(frame.size() + 9), Instant{1s});
+
+  REQUIRE(link.rows.size() == 2);
+  CHECK(link.rows[1]["offset"] == 40);
+}
+
 TEST_CASE("fetch tap: bytes that cannot be decoded are reported") {
   for (const Bytes& bytes : {Bytes{0, 0, 0, 3, 0, 1, 0}, Bytes(20, 0xff)}) {
     Tapped link;

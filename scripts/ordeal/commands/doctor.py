@@ -10,10 +10,10 @@ from pathlib import Path
 from ordeal import capacity, paths
 from ordeal.cli import Parser
 from ordeal.errors import OrdealError
+from ordeal.testbed.nemesis import machine_report
 
 NEEDED, WANTED, EXTRA = "needed", "wanted", "extra"
 TRANSLATION = "nftables translates addresses"
-INJECTOR_S = 60
 
 
 @dataclass
@@ -128,17 +128,13 @@ def _machine() -> list[Finding]:
 def _nemesis() -> tuple[dict | None, str]:
     """The injector's report, or the reason why there is none. None means that a checkout has not built it yet."""
     try:
-        program = paths.binary("ordeal-nemesis")
+        paths.binary("ordeal-nemesis")
     except OrdealError as error:
         return {} if paths.INSTALLED else None, str(error)
     try:
-        done = subprocess.run([str(program), "--doctor", "--json"], stdin=subprocess.DEVNULL, capture_output=True, text=True, errors="replace", timeout=INJECTOR_S)
-    except (OSError, subprocess.TimeoutExpired) as error:
-        return {}, f"ordeal-nemesis --doctor failed: {error}"
-    try:
-        return json.loads(done.stdout), ""
-    except ValueError:
-        return {}, f"ordeal-nemesis --doctor printed no report (code {done.returncode}): {' '.join(done.stderr.split())}"
+        return machine_report(), ""
+    except OrdealError as error:
+        return {}, error.message
 
 
 def _tried(nemesis: dict | None, problem: str) -> list[Finding]:

@@ -19,6 +19,7 @@ from ordeal.situations.outcomes import NotReached, NoValidResponse, Unsupported
 
 TIMEOUT_S = 20  # longer than any pause, so that a request is almost never left in flight
 METADATA_AGE_S = 0.03
+LEADER_AND_ISR = 4  # an API key
 # Later versions replace topic names by ids, batch their keys, or select version 2 of the transaction protocol.
 NEWEST = {"Produce": 11, "Fetch": 12, "OffsetCommit": 9, "OffsetFetch": 7, "FindCoordinator": 3, "AddPartitionsToTxn": 3, "EndTxn": 4,
           "TxnOffsetCommit": 4, "InitProducerId": 5, "LeaveGroup": 2, "ApiVersions": 3, "ListOffsets": 7, "DeleteTopics": 5}  # fmt: skip
@@ -52,7 +53,6 @@ class Cluster:
         self.failures_begun = self.failures_ended = 0
         self.restarts: Counter[int] = Counter()
         self.guest_prefix = ""  # on a cluster that the trial does not control: the prefix of everything that may be changed
-        self.created: set[str] = set()  # the topics whose creation was requested
         self.outages = 0  # of all brokers at once
         self.failing_controller = 0  # the active controller, shortly before it is isolated
         self.are_verifications_late = False
@@ -70,6 +70,8 @@ class Cluster:
         self._controller = self.nodes[0]
         self._lock = threading.Lock()
         self._apis = offered_apis(lambda: dial(brokers[self.nodes[0]], TIMEOUT_S), f"broker n{self.nodes[0]}")
+        self.newest_versions = {name: self._apis[api.key].last for name, api in schema.apis().items() if api.key in self._apis}
+        self.uses_zookeeper = LEADER_AND_ISR in self._apis
         response = self.call(self.nodes[0], "ApiVersions", {"ClientSoftwareName": "ordeal", "ClientSoftwareVersion": "1"})
         self.features = {row["Name"]: row["MaxVersionLevel"] for row in response.get("FinalizedFeatures", ())}
 

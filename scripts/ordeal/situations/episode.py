@@ -179,7 +179,6 @@ class Episode:
             "Assignments": [{"PartitionIndex": number, "BrokerIds": list(nodes)} for number, nodes in enumerate(assignments)],
             "Configs": [{"Name": name, "Value": str(value)} for name, value in configs.items()],
         }
-        self.cluster.created.add(self.name)
         reply = self.call(None, "CreateTopics", {"Topics": [topic], "timeoutMs": 2000 * self.cluster.time_scale}, f"create {self.name}")
         if reply.error != Error.TOPIC_ALREADY_EXISTS:
             reply.ok()

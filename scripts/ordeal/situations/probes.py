@@ -29,42 +29,74 @@ SITUATIONS = {
         "admin": "for administrative changes that are invalid or only validated",
     }.items()
 }
-# The models describe the protocol of Kafka 4.2 and later.
-VERSIONS = {"Produce": 13, "Fetch": 17, "ListOffsets": 9, "OffsetCommit": 10, "ShareFetch": 2, "WriteTxnMarkers": 2, "ListTransactions": 2}
-FEATURES = {"group.version": 1, "share.version": 1, "transaction.version": 2}
+# The oldest API versions and feature levels that the models describe. Those of all probes are Kafka 3.8's.
+OF_ALL = {"Produce": 11, "Fetch": 12, "ListOffsets": 7, "Metadata": 12, "OffsetCommit": 9, "OffsetFetch": 8, "ListGroups": 5}
+OF_CONSUMER_GROUPS = {"ConsumerGroupHeartbeat": 1, "ConsumerGroupDescribe": 1, "group.version": 1}
+OF_SHARE_GROUPS = {"ShareFetch": 2, "DescribeShareGroupOffsets": 1, "share.version": 1}
+NEEDS = {
+    "probe-log": {"DeleteRecords": 2, "OffsetForLeaderEpoch": 2},
+    "probe-transactions": {"InitProducerId": 4, "DescribeTransactions": 0, "ListTransactions": 0},
+    "probe-classic-group": {"JoinGroup": 5, "OffsetDelete": 0, "DeleteGroups": 0},
+    "probe-admin": {"AlterPartitionReassignments": 0, "IncrementalAlterConfigs": 0, "CreatePartitions": 0},
+    **dict.fromkeys(("probe-consumer-group", "probe-offset-expiry"), OF_CONSUMER_GROUPS),
+    **dict.fromkeys(("probe-share-group", "probe-share-partition"), OF_SHARE_GROUPS),
+}
+ABSENT_BROKER = 99  # in the requests of the admin probe
 ANY_NODE = {"node.id": "1", "log.dirs": "/data", "listeners": "CLIENT://localhost:1,REPLICATION://localhost:2,CONTROLLER://localhost:3",
             "cluster.id": "any", "controller.quorum.voters": "1@localhost:3"}  # fmt: skip
-MODELLED_SETTINGS = ("group.consumer.*.ms", "group.share.*.ms", *settings.REQUIRED)
+MODELLED_SETTINGS = ("group.*.session.timeout.ms", "group.*.heartbeat.interval.ms", "group.share.*record.lock.duration.ms",
+                     "group.*.assignment.interval.ms", "group.*.max.size", "group.share.delivery.count.limit",
+                     "group.share.partition.max.record.locks", "*.id.expiration.ms", *settings.REQUIRED)  # fmt: skip
 HARMLESS_SETTINGS = ("ordeal.trace.*", "ordeal.mutations", "num.*.threads", *settings.OF_KAFKA)
+# A user's cluster reports all of its settings, so only those are compared that are known to change a response.
+ASSUMED_VALUES = {"unclean.leader.election.enable": "false", "transaction.partition.verification.enable": "true",
+                  "group.consumer.migration.policy": "bidirectional", "group.max.size": "2147483647"}  # fmt: skip
 
 
-def obstacle(cluster: Cluster, broker_settings: Collection[str]) -> str:
-    """Returns why the models may not hold for these brokers, or an empty string."""
-    lacking = [f"{api} version {version}" for api, version in VERSIONS.items() if not cluster.offers(api, version)]
-    lacking += [f"{name} {level}" for name, level in FEATURES.items() if cluster.features.get(name, 0) < level]
-    if lacking:
-        return f"the brokers do not support {lacking[0]}"
+def relevant_settings(reported: Mapping[str, str]) -> dict[str, str]:
+    """Selects from all settings of a user's broker."""
+    return {
+        key: value
+        for key, value in reported.items()
+        if ASSUMED_VALUES.get(key, value).lower() != value.lower() or (settings.matches(key, MODELLED_SETTINGS) and ".streams." not in key)
+    }
+
+
+def obstacle(cluster: Cluster, situation: str, broker_settings: Collection[str]) -> str:
+    """Returns why the probe's model may not hold for these brokers, or an empty string."""
+    for name, oldest in (OF_ALL | NEEDS.get(situation, {})).items():
+        if (cluster.features | cluster.newest_versions).get(name, -1) < oldest:
+            return f"the brokers do not support version {oldest} of {name}"
+    if cluster.uses_zookeeper:
+        return "the models do not cover clusters with ZooKeeper"
     if others := [key for key in broker_settings if not settings.matches(key, MODELLED_SETTINGS + HARMLESS_SETTINGS)]:
         return f"the models assume the default of {others[0]}"
+    if cluster.guest_prefix and not broker_settings:
+        return "the brokers did not report their settings"
+    if situation == "probe-admin" and (ABSENT_BROKER in cluster.nodes or len(cluster.nodes) >= ABSENT_BROKER):
+        return f"the model assumes that there is no broker {ABSENT_BROKER}"
     return "the cluster has fewer than three brokers" if len(cluster.nodes) < 3 else ""
 
 
 def command(cluster: Cluster, situations: Collection[str], broker_settings: Mapping[str, str], is_ordeal: bool, seed: int) -> list[str]:
+    has_version_2 = cluster.features.get("transaction.version", 0) >= 2
     config = {
         "brokers": [{"id": node, "host": host, "port": port} for node, (host, port) in cluster.brokers.items()],
         "settings": ANY_NODE | {key: value for key, value in broker_settings.items() if settings.matches(key, MODELLED_SETTINGS)},
-        "is_ordeal": is_ordeal,
+        "is_ordeal": is_ordeal and not cluster.guest_prefix,
+        "guest_prefix": cluster.guest_prefix,
+        "versions": cluster.newest_versions,
         "kinds": [name.removeprefix(PREFIX) for name in situations],
-        "transaction_version": 1 if seed % 4 == 0 else 2,  # the workload's librdkafka has only version 1
+        "transaction_version": 2 if has_version_2 and seed % 4 else 1,  # the workload's librdkafka has only version 1
         "stall_s": STALL_S * (1 + cluster.time_scale),
     }
     return [str(paths.binary("ordeal-workload")), "models", json.dumps(config)]
 
 
 class Probes:
-    def __init__(self, nemesis: Nemesis, journal: Journal, run: Path, argv: list[str]):
+    def __init__(self, nemesis: Nemesis, journal: Journal, run: Path, argv: list[str], guest_prefix: str):
         self._nemesis, self._journal, self._log = nemesis, journal, run / "probes.log"
-        self._output = Tail(self._log)
+        self._output, self._guest_prefix = Tail(self._log), guest_prefix
         self.have_ended = False
         nemesis.call("spawn", id=PROCESS, kind="client", host="harness", argv=argv, cwd=str(run), stdout=str(self._log))
 
@@ -73,10 +105,13 @@ class Probes:
             self.have_ended = row["event"] == "done"
             if row["event"] == "burst":
                 self._journal.record_reached(PREFIX + row["probe"])
+            elif row["event"] == "missed":
+                self._journal.record_missed(PREFIX + row["probe"], row["why"])
             elif row["event"] == "violation":
                 name, violated = PREFIX + row["probe"], "stalled" if row["invariant"] == "NoProgress" else "wrong-response"
                 defect = DIVERGENCE if row["text"].endswith("has outlived its tombstone") else ""
-                self._journal.record_violation(name, f"{name}-", Violation(violated, row["text"], defect), row["t"], row["steps"])
+                violation = Violation(violated, row["text"], defect)
+                self._journal.record_violation(name, f"{self._guest_prefix}{name}-", violation, row["t"], row["steps"])
 
     def finish(self) -> None:
         """The cluster must be healthy. The probes end once they have checked their progress."""

@@ -15,7 +15,7 @@ import time
 
 from ordeal import credentials
 from ordeal.config import catalog, plans, scenarios
-from ordeal.errors import usage
+from ordeal.errors import OrdealError, usage
 from ordeal.injection import command, routes
 from ordeal.injection.delegate import Fault, Injector, Missed
 from ordeal.kafka import schema
@@ -248,8 +248,10 @@ class ExternalCluster(Target):
 
 def why_no_links() -> str:
     """Why links of clients cannot be cut on this machine; empty when they can."""
-    if (found := nemesis.capabilities()) is None:
-        return "the nemesis did not report this machine's capabilities"
+    try:
+        found = nemesis.capabilities()
+    except OrdealError as error:
+        return error.message
     lacking = [name for name in NEEDED_FOR_LINKS if name not in found]
     return f"this machine lacks {', '.join(lacking)}" if lacking else ""
 

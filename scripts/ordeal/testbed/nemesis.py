@@ -30,13 +30,21 @@ def exit_words(event: dict) -> str:
     return f"signal {event['signal']}" if event.get("signal") else f"code {event.get('code')}"
 
 
-def capabilities() -> set[str] | None:
-    """Returns the names of what works on this machine, or None if the nemesis gives no report."""
+def machine_report() -> dict:
+    """Returns what `ordeal-nemesis --doctor` finds by building a network and injecting faults into it."""
+    argv = [paths.binary("ordeal-nemesis"), "--doctor", "--json"]
     try:
-        done = subprocess.run([paths.binary("ordeal-nemesis"), "--doctor", "--json"], stdin=subprocess.DEVNULL, capture_output=True, timeout=60)
-        return {row["name"] for row in json.loads(done.stdout)["capabilities"] if row["ok"]}
-    except (OSError, ValueError, KeyError, TypeError, subprocess.TimeoutExpired):
-        return None
+        done = subprocess.run(argv, stdin=subprocess.DEVNULL, capture_output=True, text=True, errors="replace", timeout=60)
+        return json.loads(done.stdout)
+    except (OSError, subprocess.TimeoutExpired) as error:
+        raise OrdealError(f"ordeal-nemesis --doctor failed: {error}") from error
+    except ValueError as error:
+        raise OrdealError(f"ordeal-nemesis --doctor printed no report (code {done.returncode}): {' '.join(done.stderr.split())}") from error
+
+
+def capabilities() -> set[str]:
+    """Returns the names of what works on this machine."""
+    return {row["name"] for row in machine_report().get("capabilities", ()) if row["ok"]}
 
 
 class Pending:

@@ -28,7 +28,7 @@ STATUS_S = 1.5  # the clients report their totals more often than this
 
 def supported_faults(target: Target, run: Path) -> list[str]:
     """A power failure must lose no acknowledged write, and only Ordeal's broker guarantees that for all of its files."""
-    spec, able = target.spec, nemesis.capabilities() or set()
+    spec, able = target.spec, nemesis.capabilities()
     verbs = list(faults.OF_PACKETS) if os.access("/dev/net/tun", os.R_OK | os.W_OK) else []
     if "nftables translates addresses" in able:
         verbs.append(faults.MESSAGE)
@@ -71,12 +71,15 @@ class SituationPhases:
         return Cluster(brokers, dial, target.patience, layout.REPLICATION_PORT, has_metadata_log)
 
     def _start_probes(self, run: Path) -> probes.Probes | None:
-        spec, wanted = self._target.spec, [name for name in probes.SITUATIONS if name in self._situations]
-        obstacle = probes.obstacle(self._cluster, spec.settings)
-        for name in wanted if obstacle else ():
-            self.journal.record_missed(name, obstacle)
-        argv = probes.command(self._cluster, wanted, spec.settings, self._target.controllers == "ordeal", spec.seed)
-        return probes.Probes(self._monitor.nemesis, self.journal, run, argv) if wanted and not obstacle else None
+        target, cluster, possible = self._target, self._cluster, []
+        given = probes.relevant_settings(target.survey.defaults) if isinstance(target, ExternalCluster) else target.spec.settings
+        for name in filter(probes.SITUATIONS.__contains__, self._situations):
+            if obstacle := probes.obstacle(cluster, name, given):
+                self.journal.record_missed(name, obstacle)
+            else:
+                possible.append(name)
+        argv = probes.command(cluster, possible, given, target.controllers == "ordeal", target.spec.seed)
+        return probes.Probes(self._monitor.nemesis, self.journal, run, argv, cluster.guest_prefix) if possible else None
 
     def event(self, event: dict[str, Any]) -> None:
         if self._probes and (event.get("event"), event.get("id")) == ("client.exit", probes.PROCESS):
@@ -120,8 +123,8 @@ class SituationPhases:
         self._monitor.wait_for(self._has_ended, FINISH_S * self._target.patience, "settle", "completing the situations")
         if self._has_ended():
             self.journal.record_end()
-        if self._cluster.guest_prefix and not guest.delete_topics(self._cluster):
-            self._terminal.phase("settle", f"the topics {self._cluster.guest_prefix}* could not be deleted")
+        for text in guest.clean_up(self._cluster) if self._cluster.guest_prefix else ():
+            self._terminal.phase("settle", text)
         self._monitor.observers.remove(self)
         self.close()
         served = f"the workload's writes were served {self._director.served_share:.0%} of the time"

@@ -12,7 +12,7 @@ import pytest
 from harness import ordeal, row, told, verdict
 
 from ordeal import Broker
-from ordeal.kafka import admin
+from ordeal.kafka import admin, survey
 from ordeal.situations import catalog, guest, probes
 from ordeal.situations.clients import shares
 from ordeal.situations.clients.logs import batch_of, logs
@@ -59,8 +59,8 @@ MORE_PLANTED = {
 
 
 @contextlib.contextmanager
-def calm_cluster(mutations=()):
-    with Broker(3, settings=REQUIRED | {"offsets.topic.num.partitions": 50, "ordeal.mutations": ",".join(mutations)}) as broker:
+def calm_cluster(mutations=(), settings=REQUIRED):
+    with Broker(3, settings=settings | {"offsets.topic.num.partitions": 50, "ordeal.mutations": ",".join(mutations)}) as broker:
         brokers = admin.discover_brokers(admin.endpoints(broker.bootstrap))
         with contextlib.closing(Cluster(brokers, socket.create_connection, time_scale=2)) as cluster:
             cluster.calm_since = time.monotonic()
@@ -100,13 +100,42 @@ def test_episodes_name_the_planted_violations(built, planted):
     assert outcomes(list(expected), planted) == expected
 
 
+def probe_output(cluster, situations, settings, lines=60):
+    with subprocess.Popen(probes.command(cluster, situations, settings, True, 1), stdout=subprocess.PIPE) as process:
+        rows = [json.loads(process.stdout.readline()) for _ in range(lines)]
+        process.terminate()
+        return [*rows, *map(json.loads, process.stdout)]
+
+
+def test_probes_keep_to_their_prefix_on_a_users_cluster_and_accept_its_limits(built):
+    with calm_cluster(settings={"group.min.session.timeout.ms": 20_000}) as cluster:
+        Episode(cluster, "probe-log", 1).create_topic([[1]], {})
+        cluster.guest_prefix, names = "ordeal-1.", guest.select(["probes"])
+        reported = survey.broker_settings(functools.partial(admin.call, cluster.brokers[1]), 1)
+        given = probes.relevant_settings(reported)
+        assert not any(probes.obstacle(cluster, name, given) for name in names)
+        assert "unclean" in probes.obstacle(cluster, "probe-log", probes.relevant_settings({"unclean.leader.election.enable": "true"}))
+        rows = probe_output(cluster, names, given)
+        missed, _ = (row for row in rows if row["event"] != "burst")
+        assert missed["probe"] == "classic-group" and "INVALID_SESSION_TIMEOUT" in missed["why"]
+        assert {probes.PREFIX + row["probe"] for row in rows[:-1]} == set(names)
+
+        def listed(api, request, field, key):
+            return {row[key] for node in cluster.nodes for row in cluster.call(node, api, request)[field] if not row[key].startswith("__")}
+
+        used = listed("ListGroups", {}, "Groups", "GroupId") | listed("ListTransactions", {}, "TransactionStates", "TransactionalId")
+        assert used and all(name.startswith("ordeal-1.") for name in used)
+        assert not any("topics" in text for text in guest.clean_up(cluster))
+        Episode(cluster, "wait", 1).until(lambda: listed("Metadata", {"Topics": None}, "Topics", "Name") == {"probe-log"}, TimeoutError())
+        unknown = probe_output(cluster, ["probe-log"], {"group.share.delivery.count.limit": "-5"}, lines=1)
+        assert "group.share.delivery.count.limit" in unknown[0]["why"]
+
+
 def test_every_probe_completes_on_a_correct_cluster(built):
     with calm_cluster() as cluster:
-        assert not probes.obstacle(cluster, REQUIRED) and "group.max.size" in probes.obstacle(cluster, ["group.max.size"])
-        with subprocess.Popen(probes.command(cluster, probes.SITUATIONS, REQUIRED, True, 1), stdout=subprocess.PIPE) as process:
-            rows = [json.loads(process.stdout.readline()) for _ in range(60)]
-            process.terminate()
-            rows += map(json.loads, process.stdout)
+        assert not any(probes.obstacle(cluster, name, REQUIRED) for name in probes.SITUATIONS)
+        assert "group.max.size" in probes.obstacle(cluster, "probe-log", ["group.max.size"])
+        rows = probe_output(cluster, probes.SITUATIONS, REQUIRED)
         assert [row for row in rows if row["event"] != "burst"] == [{"event": "done"}]
         assert {probes.PREFIX + row["probe"] for row in rows[:-1]} == set(probes.SITUATIONS)
 

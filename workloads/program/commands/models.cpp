@@ -19,16 +19,19 @@ constexpr int kViolationsMax = 20;  // per probe
 
 struct ModelsConfig {
   std::map<NodeId, Endpoint> brokers;
-  BrokerConfig settings;
-  bool is_ordeal = false;
+  probes::BrokerProfile profile;
   std::vector<std::string> kinds;
   int transaction_version = 1;
   Duration stall{};
 };
 
+void report_missed(const std::string& kind, const std::string& why) {
+  say({{"event", "missed"}, {"probe", kind}, {"why", why}});
+}
+
 Result<ModelsConfig> parse_models_config(const std::string& text) try {
   const nlohmann::json given = parse_json(text);
-  ModelsConfig config{.is_ordeal = given.at("is_ordeal"),
+  ModelsConfig config{.profile = {{}, given.at("is_ordeal"), given.at("guest_prefix"), given.at("versions")},
                       .kinds = given.at("kinds"),
                       .transaction_version = given.at("transaction_version"),
                       .stall = 1s * given.at("stall_s").get<int>()};
@@ -39,8 +42,12 @@ Result<ModelsConfig> parse_models_config(const std::string& text) try {
     if (std::ranges::count(probes::kProbeKinds, kind) == 0)
       return fail(Errc::invalid_argument, "there is no probe " + kind);
   Result<BrokerConfig> settings = make_broker_config(given.at("settings"));
-  if (!settings) return fail(settings.error());
-  config.settings = std::move(*settings);
+  if (settings) {
+    config.profile.config = std::move(*settings);
+  } else {  // another broker may allow values that Ordeal's does not
+    for (const std::string& kind : std::exchange(config.kinds, {}))
+      report_missed(kind, "the models do not support a setting: " + settings.error().text);
+  }
   return config;
 } catch (const nlohmann::json::exception& error) {
   return fail(Errc::invalid_argument, error.what());
@@ -49,9 +56,10 @@ Result<ModelsConfig> parse_models_config(const std::string& text) try {
 class ReportedProbe {
  public:
   ReportedProbe(env::Env& env, const ModelsConfig& config, const std::string& kind)
-      : probe_({env, std::make_unique<probes::RemoteView>(env, config.brokers), config.settings, config.is_ordeal},
-               kind, config.transaction_version),
-        stall_(config.stall) {
+      : probe_({env, std::make_unique<probes::RemoteView>(env, config.brokers), config.profile}, kind,
+               config.transaction_version),
+        stall_(config.stall),
+        is_guest_(!config.profile.guest_prefix.empty()) {
     probe_.stop_reconfiguring();  // the trial's faults move the leaders
     probe_.start();
   }
@@ -63,7 +71,7 @@ class ReportedProbe {
     if (has_progressed) say({{"event", "burst"}, {"probe", probe_.kind()}});
     if (const auto& violation = probe_.violation()) {
       report(*violation);
-      if (is_healthy || ++violations_ == kViolationsMax) return end();
+      if (is_healthy || violation->invariant == probes::kNotPermitted || ++violations_ == kViolationsMax) return end();
       probe_.start();
     }
     if (!is_healthy) return false;
@@ -88,7 +96,11 @@ class ReportedProbe {
     return true;
   }
 
+  // On a user's cluster, a probe that has never worked may lack access to the internal topics.
   void report(const probes::Violation& violation) const {
+    if (violation.invariant == probes::kNotPermitted ||
+        (violation.invariant == "NoProgress" && is_guest_ && bursts_ == 0))
+      return report_missed(probe_.kind(), violation.text);
     say({{"event", "violation"},
          {"probe", probe_.kind()},
          {"invariant", violation.invariant},
@@ -99,6 +111,7 @@ class ReportedProbe {
 
   probes::Probe probe_;
   Duration stall_;
+  bool is_guest_;
   Instant deadline_ = kForever;
   std::uint64_t bursts_ = 0;
   int violations_ = 0;

@@ -295,7 +295,11 @@ class Walk:
             subject.positions.clear()
         while any(map(unread, self._cluster.nodes)):
             self.episode.until(read_on, NotReached("an in-sync replica could not be read to its end"))
-        if self.read_fetches():
+        if not self._journal.reached["isr-inspected"]:
+            self._journal.record_missed("isr-inspected", "no follower reported its log end after an election")
+        if not self._cluster.has_metadata_log and self.read_fetches():
+            self._journal.record_missed(ON_WIRE, "checked only in part, because the age of the brokers' metadata cannot be proved")
+        elif self.read_fetches():
             self._journal.record_reached(ON_WIRE)
         else:
             self._journal.record_missed(ON_WIRE, "not checked, because the message proxy is not available or saw no fetch of a follower")
