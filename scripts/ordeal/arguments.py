@@ -1,9 +1,11 @@
 """Parses the kinds of option value that several commands share."""
 
 import re
+from argparse import ArgumentTypeError
 
 from ordeal.errors import usage
 
+DURATION = re.compile(r"(\d+(?:\.\d+)?)\s*(ms|s|m|h|)")
 UNIT_S = {"ns": 1e-9, "us": 1e-6, "ms": 1e-3, "s": 1, "m": 60, "h": 3600}
 
 
@@ -15,7 +17,7 @@ def setting(text: str) -> tuple[str, str]:
 
 
 def seconds_of(text: str, option: str = "--time") -> float:
-    found = re.fullmatch(r"(\d+(?:\.\d+)?)\s*(ms|s|m|h|)", text.strip())
+    found = DURATION.fullmatch(text.strip())
     if not found:
         raise usage(f"{option} {text}: not a duration", "write 90s, 2m or 500ms")
     return float(found[1]) * UNIT_S[found[2] or "s"]
@@ -31,3 +33,15 @@ def shard_of(text: str) -> tuple[int, int]:
     if not found or not 1 <= int(found[1]) <= int(found[2]):
         raise usage(f"--shard {text}: write I/N, where I is from 1 to N", "for example, --shard 2/4")
     return int(found[1]), int(found[2])
+
+
+def positive(text: str) -> int:
+    if not text.isdecimal() or int(text) < 1:
+        raise ArgumentTypeError("must be at least 1")
+    return int(text)
+
+
+def positive_duration(text: str) -> float:
+    if DURATION.fullmatch(text.strip()) and (found := seconds_of(text)):
+        return found
+    raise ArgumentTypeError(f"{text} is not a positive duration, such as 90s or 2m")

@@ -6,12 +6,12 @@ import pytest
 from test_cli import ordeal
 from test_sim_cli import told
 
-from ordeal.simulation import findings, shards
+from ordeal.campaign import findings, shards
 
 
 def write_soak(directory, commit, day, rows, seeds=2):
     directory.mkdir(parents=True)
-    shards.describe(directory, "sim-ledger.jsonl", commit, [], range(1, seeds + 1))
+    shards.describe(directory / "sim-ledger.jsonl", commit, [], range(1, seeds + 1))
     common = {"commit": commit, "words": [], "started": f"2026-03-{day:02}T00:00:00", "exit": 0}
     (directory / "sim-ledger.jsonl").write_text("".join(json.dumps(common | row) + "\n" for row in rows))
 

@@ -16,6 +16,7 @@ FAKES = ROOT / "scripts" / "tests" / "fakes"
 def ordeal(*words: str, runs=None, **environment: str) -> subprocess.CompletedProcess:
     """Runs `python -m ordeal` as the launcher does."""
     env = {**os.environ, "PYTHONPATH": f"{ROOT / 'scripts'}:{ROOT}", "ORDEAL_BIN": str(FAKES), "NO_COLOR": "1", **environment}
+    env["PATH"] = f"{os.path.dirname(sys.executable)}:{env['PATH']}"  # the fakes are Python programs
     if runs:
         env["ORDEAL_RUNS"] = str(runs)
     return subprocess.run([sys.executable, "-m", "ordeal", *words], capture_output=True, text=True, env=env, timeout=120)
@@ -133,5 +134,5 @@ def test_a_soak_resumes_from_its_ledger(tmp_path):
     assert ordeal(*words, "--trials", "1", runs=tmp_path).returncode == 0
     done = ordeal(*words, "--trials", "2", runs=tmp_path)
     assert done.returncode == 0 and done.stdout.count("from the ledger") == 1
-    assert "2 trials: 2 passed, 0 failed" in done.stdout
+    assert "2 trials: 2 passed" in done.stdout
     assert len((tmp_path / "soak-s" / "ledger.jsonl").read_text().splitlines()) == 2

@@ -8,8 +8,9 @@ from xml.etree import ElementTree
 
 import pytest
 
-from ordeal.compare import availability, bisection, document, sequential, sides
-from ordeal.compare.comparison import Comparison, Outcome, alternate
+from ordeal.campaign import availability
+from ordeal.compare import bisection, document, sequential, sides
+from ordeal.compare.comparison import Comparison, Outcome
 from ordeal.errors import OrdealError
 from ordeal.reports import compare as reports
 from ordeal.targets import kafka_files, kafka_releases
@@ -27,8 +28,8 @@ def failing(rate, generator):
 
 def compare(a, b, trials=100):
     comparison = Comparison(0.2)
-    for pair in alternate(a, b, range(trials)):
-        comparison.pairs.append(pair)
+    for seed in range(trials):
+        comparison.pairs.append((a(seed), b(seed)))
         if comparison.finished:
             break
     return comparison

@@ -56,7 +56,7 @@ def test_a_soak_deletes_only_its_own_trials(runs_dir):
         done = ordeal("soak", "--trials", "1", "--time", "1s", runs=runs_dir)
         assert done.returncode == 0, done.stdout + done.stderr
         (soak / "ledger.jsonl").unlink()
-        assert sorted(entry.name for entry in soak.iterdir()) == ["seed-1", "seed-1.2", "soak.json"]
+        assert sorted(entry.name for entry in soak.iterdir()) == ["junit.xml", "seed-1", "seed-1.2", "soak.json"]
     assert foreign.read_text() == "mine"
 
     notes = plant(soak / "seed-1.2" / "notes.txt")

@@ -17,13 +17,14 @@ LAYERS = (
     "_moved errors printable capacity locks tail agent",
     "paths arguments confinement kafka tokens",
     "terminal checkout facts runs reports credentials",
-    "toolchain testbed cli workers",
+    "toolchain testbed cli",
     "config throwaway balance lint __main__",
     "layout api package injection situations",
     "targets app fixtures",
     "trial conform bench",
+    "campaign",
     "simulation compare",
-    "validation dev campaign",
+    "validation dev",
     "commands __init__",
 )
 LAYER = {part: number for number, parts in enumerate(LAYERS) for part in parts.split()}

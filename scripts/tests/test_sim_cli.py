@@ -80,7 +80,7 @@ def test_a_violation_outranks_a_crash_elsewhere(tmp_path):
 
 def test_worlds_that_do_not_repeat_are_never_a_pass(tmp_path):
     done = ordeal("sim", "18-22", runs=tmp_path, ORDEAL_FAKE_DIFFERS="20")
-    assert done.returncode == 3 and "seed 20 gave digest" in done.stderr, told(done)
+    assert done.returncode == 3 and "seed 20 gave digest" in done.stdout, told(done)
     assert ordeal("sim", "19", "--twice", runs=tmp_path, ORDEAL_FAKE_DIFFERS="19").returncode == 3
 
 
@@ -180,12 +180,15 @@ def test_bench_prints_the_medians_of_its_repetitions(tmp_path):
 
 
 def test_a_sweep_that_fails_everywhere_does_not_fill_the_disk(tmp_path, monkeypatch):
-    from ordeal.simulation import simulator, sweeps
+    from ordeal.commands import sim
+    from ordeal.simulation import sweeps
     from ordeal.terminal import Terminal
 
     for name, value in (("ORDEAL_BIN", str(FAKES)), ("ORDEAL_FAKE_FAIL", "1,2,3,4,5")):
         monkeypatch.setenv(name, value)
-    found = sweeps.run(simulator.Sweep([], [1, 2, 3, 4, 5], jobs=1, out=tmp_path), Terminal(), most=2)
+    monkeypatch.setattr(sweeps, "MOST_STORED", 2)
+    assert sim.main(sim.parser().parse_args(["1-5", "--jobs", "1", "--out", str(tmp_path)]), Terminal()) == 1
+    found = json.loads((tmp_path / "sim.json").read_text())["worlds"]
     assert [row["exit"] for row in found] == [1] * 5 and len(list(tmp_path.glob("seed-*"))) == 2
     assert [bool(row.get("folder")) for row in found] == [True, True, False, False, False]
-    assert sweeps.replay_command(found[4], []) == "./ordeal replay 5"
+    assert found[4]["again"] == "./ordeal replay 5"

@@ -14,7 +14,7 @@ SIM = ("soak", "--sim", "--name", "s")
 
 
 @pytest.mark.parametrize("words", [
-    ["soak", "--seeds", "5"], ["soak", "--ledger"], ["soak", "--jobs", "2"], ["soak", "--sim", "--seeds", "0"], ["soak", "--sim", "--jobs", "0"],
+    ["soak", "--seeds", "5"], ["soak", "--ledger"], ["soak", "--sim", "--seeds", "0"], ["soak", "--sim", "--jobs", "0"],
     ["soak", "--sim", "--acks", "1"], ["soak", "--sim", "--durability", "fsync"], ["soak", "--sim", "--ledger"],
     ["soak", "--sim", "--ledger", "--mutate", "repl.truncate_to_hw"], ["soak", "--sim", "--target", "kafka"], ["soak", "--sim", "--workers", "2"],
 ], ids=" ".join)
@@ -27,7 +27,7 @@ def test_a_soak_of_worlds_resumes(tmp_path):
     done = ordeal(*SIM, "--seeds", "30", runs=tmp_path, ORDEAL_FAKE_CRASH="7")
     assert done.returncode == 3 and "30 simulations" in done.stdout and "29 passed, 1 harness failed" in done.stdout, told(done)
     done = ordeal(*SIM, "--seeds", "40", "--json", runs=tmp_path)
-    assert done.returncode == 0 and "29 simulations of 40 are in" in done.stderr, told(done)
+    assert done.returncode == 0 and "already has 29 runs" in done.stderr, told(done)
     said = json.loads(done.stdout)
     assert said["worlds"] == 40 and said["passed"] == 40 and said["marks"] == 3 and said["reached"] == 2
 
@@ -36,8 +36,8 @@ def test_a_torn_line_hides_nothing_that_came_after_it(tmp_path):
     ordeal(*SIM, "--seeds", "3", runs=tmp_path)
     path = tmp_path / "soak-s" / "sim-ledger.jsonl"
     path.write_bytes(path.read_bytes()[:-10])
-    assert "2 simulations of 6 are in" in ordeal(*SIM, "--seeds", "6", runs=tmp_path).stdout
-    assert "6 simulations of 7 are in" in ordeal(*SIM, "--seeds", "7", runs=tmp_path).stdout
+    assert "already has 2 runs" in ordeal(*SIM, "--seeds", "6", runs=tmp_path).stdout
+    assert "already has 6 runs" in ordeal(*SIM, "--seeds", "7", runs=tmp_path).stdout
 
 
 def test_a_violation_leads_to_its_replay(tmp_path):

@@ -161,7 +161,7 @@ TEST_CASE("a variant shows what its world did not show, and is the same world wh
     REQUIRE(base.has_value());
     if (exit_code(base->trial) != 0 || base->trial.branch_runs.empty()) continue;
     for (std::uint64_t variant = 1; variant <= 6 && !digest; ++variant) {
-      const auto varied = play(aftermath(world_of(given, seed), base->trial.branch_runs, variant), options);
+      const auto varied = play(future_of(world_of(given, seed), base->trial.branch_runs, variant), options);
       REQUIRE(varied.has_value());
       if (!varied->caught) continue;
       digest = varied->trial.digest;

@@ -124,7 +124,7 @@ Result<scenario::Scenario> variant_of(const Arguments& arguments, std::uint64_t 
   if (!played) return fail(played.error());
   if (played->trial.branch_runs.empty())
     return fail(Errc::invalid_argument, "the mutated branch never ran in this simulation, so it has no variants");
-  return aftermath(world, played->trial.branch_runs, arguments.variant);
+  return future_of(world, played->trial.branch_runs, arguments.variant);
 }
 
 std::vector<std::string> replay_words(const Arguments& arguments, std::uint64_t seed) {

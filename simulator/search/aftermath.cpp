@@ -12,8 +12,8 @@
 namespace ordeal::sim {
 namespace {
 
-// What may follow, in the plan's language. $n: the node that took the branch (for a client's: who leads); $w: waits for
-// the branch, and then a drawn while; $p: a drawn while before it; $s, $m, $l: a drawn while, up to 50 ms, 500 ms and
+// What may follow, in the plan's language. $n: the node that took the branch (for a client's: who leads); $w: a drawn
+// while after the moment of the move; $p: a drawn while before it; $s, $m, $l: a drawn while, up to 50 ms, 500 ms and
 // 5 s, $h: any of these or nothing; $a, $b, $c: ids.
 struct Move {
   std::string_view suits;  // the groups of known bugs that it suits, and comes up three times as often for
@@ -146,7 +146,6 @@ struct Aim {
   std::string groups;  // the groups of known bugs whose faults suit it
   NodeId node = kNoNode;
   Duration at{};
-  std::uint64_t run = 0;  // the run of a mutated branch to wait for; 0: the steps have fixed times
   std::string id;         // the prefix of the steps' ids
 };
 
@@ -154,7 +153,8 @@ class Draft {
  public:
   Draft(Random random, const Aim& aim) : random_(random), aim_(aim) {}
 
-  std::string add_move() {
+  std::string add_move(bool precedes) {
+    at_ = precedes ? std::max<Duration>(aim_.at - drawn(one_of(random_, {'s', 'm', 'l', 'l'})), {}) : aim_.at;
     const char group = aim_.groups.size() == 1 ? aim_.groups.front() : aim_.groups[random_.below(aim_.groups.size())];
     const std::string_view steps = draw_move(random_, group).steps;
     ++moves_;
@@ -172,10 +172,9 @@ class Draft {
       case 'n':  // what a client did concerns whom it spoke to: who leads
         return aim_.node == kClientsNode ? "leader" : plan::node_name(aim_.node);
       case 'w':
-        if (aim_.run == 0) return time(aim_.at + drawn('h') / 2);
-        return fmt::format("{{event: mutation.ran, where: {{run: {}}}, delay: {}}}", aim_.run, time(drawn('h') / 2));
+        return time(at_ + 1us + drawn('h') / 2);
       case 'p':
-        return time(std::max<Duration>(aim_.at - drawn('m') * 2 - 1us, 1us));
+        return time(std::max<Duration>(at_ - drawn('m') * 2 - 1us, 1us));
       case 'a':
       case 'b':
       case 'c':
@@ -197,6 +196,7 @@ class Draft {
 
   Random random_;
   const Aim& aim_;
+  Duration at_{};  // of the current move
   int moves_ = 0;
   Duration last_{};
 };
@@ -226,69 +226,47 @@ void forget_after(Duration time, std::vector<plan::Step>& steps) {
   }
 }
 
-bool waits_for_branch(const plan::Step& step) { return step.id.starts_with("v"); }
-
-scenario::Scenario with_aimed_faults(const scenario::Scenario& world, const Aim& aim, Random random) {
+scenario::Scenario with_aimed_faults(const scenario::Scenario& world, Aim aim, std::uint64_t number) {
+  ORDEAL_CHECK(world.plan.has_value(), "{} has no plan", world.name);
+  aim.id = fmt::format("f{}.{}", world.plan->steps.size(), number);
+  Random random = Random(world.seed).fork("future").fork(aim.id);
   const Duration ran_at = aim.at;
   Draft draft(random.fork("moves"), aim);
   std::string text = "name: aftermath\nsteps:\n";
-  for (std::uint64_t i = one_of<std::uint64_t>(random, {1, 1, 2, 2, 3}); i > 0; --i) text += draft.add_move();
-  Result<plan::Plan> parsed = plan::parse_plan(text, "the faults of the variant");
+  const bool varies_past = random.chance(1, 2);  // a branch may go wrong only in a state that an earlier fault leaves
+  for (std::uint64_t i = one_of<std::uint64_t>(random, {1, 1, 2, 2, 3}); i > 0; --i) text += draft.add_move(varies_past && i == 1);
+  Result<plan::Plan> parsed = plan::parse_plan(text, "the faults of the future");
   ORDEAL_CHECK(parsed.has_value(), "{}:\n{}", parsed.error().to_string(), text);
 
   scenario::Scenario out = world;
-  // In half of the variants the plan's own faults end with the run, so that nothing else repairs or hides what it did.
+  // In half of the futures the plan's own faults end with the run, so that nothing else repairs or hides what it did.
   if (random.chance(1, 2)) forget_after(ran_at, out.plan->steps);
   for (plan::Step& step : parsed->steps) {
     step.seed = random.next();
     out.plan->steps.push_back(std::move(step));
   }
-  // Long enough for all of it, and not much longer: a variant costs what its time costs.
+  // Long enough for all of it, and not much longer: a future costs what its time costs.
   out.time = ran_at + draft.last_event() + Duration(1ms) * random.between(2'000, 8'000);
   out.plan->time = out.time;
-  return out;
-}
-
-}  // namespace
-
-scenario::Scenario aftermath(const scenario::Scenario& world, std::span<const BranchRun> runs, std::uint64_t variant) {
-  ORDEAL_CHECK(!runs.empty() && world.plan.has_value(),
-      "{}: a variant needs a plan and a simulation in which the mutated branch ran",
-               world.name);
-  Random random = Random(world.seed).fork("aftermath").fork(std::to_string(variant));
-  const BranchRun& run = choose(runs, random);
-  const Aim aim{std::string(mutation::info_of(run.bug).id.substr(0, 1)), run.node, run.at.time_since_epoch(), run.run,
-                fmt::format("v{}", variant)};
-  scenario::Scenario out = with_aimed_faults(world, aim, random);
-  out.name = fmt::format("{}-variant-{}", world.name, variant);
-  return out;
-}
-
-scenario::Scenario future_of(const scenario::Scenario& past, NodeId node, Duration at, std::uint64_t number) {
-  ORDEAL_CHECK(past.plan.has_value(), "{} has no plan", past.name);
-  Aim aim{"AEF", node, at, 0, fmt::format("f{}.{}", past.plan->steps.size(), number)};
-  for (const auto& [workload, groups] : {std::pair("txn", "CC"), {"eos", "CD"}, {"group", "DH"}, {"register", "D"}, {"share", "II"}})
-    if (past.workload.contains(workload)) aim.groups += groups;
-  scenario::Scenario out = with_aimed_faults(past, aim, Random(past.seed).fork("future").fork(aim.id));
   out.name = fmt::format("future-{}-of-seed", number);
   out.plan->min_faults = 0;  // it may have lost every fault of its past, and its own may find no target
   return out;
 }
 
-scenario::Scenario untriggered(const scenario::Scenario& variant, std::span<const FaultEvent> events, Instant zero) {
-  scenario::Scenario out = variant;
-  const auto begun = [&](const plan::Step& step) {
-    return std::ranges::find_if(
-        events, [&](const FaultEvent& event) { return event.event == "fault.resolve" && event.step == step.id; });
-  };
-  std::erase_if(out.plan->steps,
-                [&](const plan::Step& step) { return waits_for_branch(step) && begun(step) == events.end(); });
-  for (plan::Step& step : out.plan->steps) {
-    if (!waits_for_branch(step)) continue;
-    step.when = {};
-    step.when.time = begun(step)->at - zero;
-  }
-  return out;
+}  // namespace
+
+scenario::Scenario future_of(const scenario::Scenario& past, std::span<const BranchRun> runs, std::uint64_t number) {
+  ORDEAL_CHECK(!runs.empty(), "{}: the mutated branch never ran", past.name);
+  Random random = Random(past.seed).fork("aftermath").fork(std::to_string(number));
+  const BranchRun& run = choose(runs, random);
+  return with_aimed_faults(past, {std::string(mutation::info_of(run.bug).id.substr(0, 1)), run.node, run.at.time_since_epoch()}, number);
+}
+
+scenario::Scenario future_of(const scenario::Scenario& past, NodeId node, Duration at, std::uint64_t number) {
+  Aim aim{"AEF", node, at};
+  for (const auto& [workload, groups] : {std::pair("txn", "CC"), {"eos", "CD"}, {"group", "DH"}, {"register", "D"}, {"share", "II"}})
+    if (past.workload.contains(workload)) aim.groups += groups;
+  return with_aimed_faults(past, aim, number);
 }
 
 }  // namespace ordeal::sim

@@ -1,13 +1,7 @@
-// Aftermath: variants of a world in which a known bug's branch ran and nothing came of it.
+// Futures: simulations that repeat an earlier one up to about the moment at which a node took some branch, and have
+// further faults shortly before or after it. A search that has reached a rare state once can so try many ways through it.
 //
-// A variant is the same world up to that run of the branch (or, where what was under way matters, up to a drawn while
-// before it), and then something more happens to it: a few further steps
-// of its plan, which wait for the trace event mutation.ran with the run's number. So a search that reached a rare state
-// once can try many ends from there. What is drawn knows which node took the branch and when, and the bug's group,
-// whose odds it follows; nothing else of the bug.
-//
-// Invariants: a variant number always gives the same steps; every step is one that any plan may have (legal for a
-// correct broker, no damage); nothing of the world but its plan and its length changes.
+// A number always gives the same steps. A correct broker survives each of them, and only the plan and its length change.
 #pragma once
 
 #include <cstdint>
@@ -18,17 +12,10 @@
 
 namespace ordeal::sim {
 
-// `runs`: where the branch ran in `world` while it was driven (times from the begin of its plan), at least one.
-// Variants are numbered from 1.
-scenario::Scenario aftermath(const scenario::Scenario& world, std::span<const BranchRun> runs, std::uint64_t variant);
-
-// A simulation that equals `past` up to the time `at` of its plan, and then has other faults, aimed at `node`. It needs no
-// mutation. Each number gives another future.
+// Aims at `node`, at the time `at` of the plan.
 scenario::Scenario future_of(const scenario::Scenario& past, NodeId node, Duration at, std::uint64_t number);
 
-// What happened in a variant, as a world of its own: the steps that waited for the branch stand at the times at which
-// they began in `events` (the plan's zero is `zero`), and those that never began are left out. The same happens to it
-// whether the bug is on or off, so it can be compared with itself.
-scenario::Scenario untriggered(const scenario::Scenario& variant, std::span<const FaultEvent> events, Instant zero);
+// Aims at one of the runs of a mutated branch, with faults that suit the group of its bug.
+scenario::Scenario future_of(const scenario::Scenario& past, std::span<const BranchRun> runs, std::uint64_t number);
 
 }  // namespace ordeal::sim

@@ -15,7 +15,7 @@ constexpr auto kBug = mutation::Bug::repl_truncate_to_hw;
 
 std::vector<BranchRun> two_runs() { return {{kBug, 3, 2, Instant(6s)}, {kBug, 7, 1, Instant(9s)}}; }
 
-bool added(const plan::Step& step) { return step.id.starts_with("v"); }
+bool added(const plan::Step& step) { return step.id.starts_with("f") && step.id.contains('.'); }
 
 scenario::Scenario small_world(std::uint64_t seed, Duration time = 12s) {
   Overrides given;
@@ -35,7 +35,7 @@ TrialResult play(const scenario::Scenario& world, bool with_bug) {
 TEST_CASE("a variant number gives the same steps again, and another number others") {
   const scenario::Scenario world = small_world(3);
   const auto plan_of = [&](std::uint64_t variant) {
-    return plan::to_json(*aftermath(world, two_runs(), variant).plan)["steps"];
+    return plan::to_json(*future_of(world, two_runs(), variant).plan)["steps"];
   };
   CHECK(plan_of(1) == plan_of(1));
   std::set<std::string> plans;
@@ -48,7 +48,7 @@ TEST_CASE(
   const scenario::Scenario world = small_world(3);
   std::set<plan::Verb> verbs;
   for (std::uint64_t variant = 1; variant <= 400; ++variant) {
-    const scenario::Scenario varied = aftermath(world, two_runs(), variant);
+    const scenario::Scenario varied = future_of(world, two_runs(), variant);
     const auto read = scenario::parse_scenario(scenario::to_yaml(varied), "variant");
     REQUIRE_MESSAGE(read.has_value(), "variant ", variant, ": ", read.error().to_string());
     CHECK(plan::to_json(*read->plan) == plan::to_json(*varied.plan));
@@ -67,49 +67,32 @@ TEST_CASE(
   CHECK(verbs.size() >= 6);
 }
 
-TEST_CASE("up to the run of the branch a variant is the same world; without the bug nothing of it happens") {
-  const auto same = [](const TraceEvent& a, const TraceEvent& b) { return a.to_json() == b.to_json(); };
+bool begins_by(const scenario::Scenario& future, Duration time) {
+  return std::ranges::any_of(future.plan->steps, [&](const plan::Step& step) {
+    return added(step) && step.when.kind == plan::Trigger::Kind::time && step.when.time <= time;
+  });
+}
+
+TEST_CASE("some futures have a fault long before the branch, and the others repeat their past up to it") {
   std::uint64_t seed = 0;
   TrialResult base;
   do {
     REQUIRE(++seed < 30);
     base = play(small_world(seed), true);
   } while (base.branch_runs.empty());
-  const scenario::Scenario varied = aftermath(small_world(seed), base.branch_runs, 1);
-  const TrialResult other = play(varied, true);
-  const auto ran = [](const TrialResult& trial) {
-    return std::ranges::find(trial.evidence->traces, "mutation.ran", &TraceEvent::kind) -
-           trial.evidence->traces.begin();
-  };
-  const bool prepared = std::ranges::any_of(varied.plan->steps, [](const plan::Step& step) {
-    return added(step) && step.when.kind == plan::Trigger::Kind::time;
-  });
-  REQUIRE(!prepared);  // variant 1 of that seed acts on the branch alone
-  const auto& traces = base.evidence->traces;
-  CHECK(std::ranges::equal(traces.begin(), traces.begin() + ran(base) + 1, other.evidence->traces.begin(),
-                           other.evidence->traces.begin() + ran(other) + 1, same));
-  const auto struck = [](const TrialResult& trial) {
-    return std::ranges::any_of(trial.events, [](const FaultEvent& event) { return event.step.starts_with("v"); });
-  };
-  CHECK(struck(other));
-  const TrialResult without = play(varied, false);
-  CHECK(!struck(without));
-  CHECK(without.outcome() == checker::Outcome::pass);
-}
-
-TEST_CASE("what happened in a variant can be done to a world without the bug") {
-  const scenario::Scenario varied = aftermath(small_world(3), two_runs(), 1);
-  std::vector<std::string> ids;
-  for (const plan::Step& step : varied.plan->steps)
-    if (added(step)) ids.push_back(step.id);
-  const std::vector<FaultEvent> events{{Instant(7s), "fault.resolve", ids.front(), {}, {}, true, {}}};
-  const scenario::Scenario fixed = untriggered(varied, events, Instant(1s));
-  const auto left = std::ranges::count_if(fixed.plan->steps, added);
-  REQUIRE(left == 1);
-  const auto step = std::ranges::find_if(fixed.plan->steps, added);
-  CHECK(step->when.kind == plan::Trigger::Kind::time);
-  CHECK(step->when.time == Duration(6s));
-  CHECK(scenario::parse_scenario(scenario::to_yaml(fixed), "fixed").has_value());
+  const auto runs = std::span(base.branch_runs).first(1);
+  const Duration at = runs[0].at.time_since_epoch();
+  std::uint64_t number = 0;
+  do REQUIRE(++number < 50);
+  while (!begins_by(future_of(small_world(seed), runs, number), at - 1100ms));
+  do REQUIRE(++number < 100);
+  while (begins_by(future_of(small_world(seed), runs, number), at));
+  const scenario::Scenario future = future_of(small_world(seed), runs, number);
+  const TrialResult other = play(future, true);
+  REQUIRE(!other.branch_runs.empty());
+  CHECK(other.branch_runs[0].at == runs[0].at);
+  CHECK(other.digest != base.digest);
+  CHECK(play(future, false).outcome() == checker::Outcome::pass);
 }
 
 }  // namespace

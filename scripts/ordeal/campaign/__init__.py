@@ -1,1 +1,1 @@
-"""Combines the results of many runs: the shards of a soak test, and trends over time."""
+"""Repeats runs for every command that does so, and combines their results. A command supplies the jobs and the rule for stopping."""

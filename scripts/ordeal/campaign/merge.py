@@ -1,17 +1,15 @@
-"""Merges the shards of a soak test into one directory, with one verdict."""
+"""Merges the shards of a campaign into one directory, with one verdict."""
 
 import json
 import shutil
-from collections import Counter
 from pathlib import Path
 
 from ordeal import paths
-from ordeal.campaign import documents
+from ordeal.campaign import documents, findings, shards
 from ordeal.campaign.documents import Row
-from ordeal.errors import HARNESS, OUTCOME_WORDS, UNKNOWN, usage, worst
-from ordeal.simulation import findings, shards
+from ordeal.errors import HARNESS, UNKNOWN, usage, worst
 
-LEDGERS = ("ledger.jsonl", "sim-ledger.jsonl")
+LEDGERS = ("ledger.jsonl", "sim-ledger.jsonl", shards.RESULTS)
 MISSING_SHOWN = 1000
 
 
@@ -20,7 +18,7 @@ def shards_in(directories: list[Path]) -> tuple[Row, list[Path]]:
     found: dict[Path, Row] = {}
     for directory in directories:
         if not (files := sorted(directory.rglob(shards.FILE))):
-            raise usage(f"{directory} holds no soak test: it has no {shards.FILE}", "name the directories that `ordeal soak` has written")
+            raise usage(f"{directory} holds no campaign: it has no {shards.FILE}", "name the directories of runs with --shard")
         for file in files:
             found[file.parent.resolve()] = documents.document(file, ledger=str, commit=str, options=list, first=int, seeds=int)
     first, whole = next(iter(found.items()))
@@ -29,7 +27,7 @@ def shards_in(directories: list[Path]) -> tuple[Row, list[Path]]:
             raise usage(f"{paths.shown(directory / shards.FILE)} names an unknown ledger")
         if different := [key for key in whole if key != "campaign" and own.get(key) != whole[key]]:
             values = f"{different[0]} {own.get(different[0])} instead of {whole[different[0]]}"
-            raise usage(f"{paths.shown(directory)} is not of the same soak test as {paths.shown(first)}: it has {values}")
+            raise usage(f"{paths.shown(directory)} is not of the same campaign as {paths.shown(first)}: it has {values}")
     return whole, list(found)
 
 
@@ -45,7 +43,7 @@ def _relocated(row: Row, shard: Path, out: Path) -> Row:
 
 
 def merge(whole: Row, directories: list[Path], out: Path) -> Row:
-    seeds = range(whole["first"], whole["first"] + whole["seeds"])
+    seeds = whole.get("items") or range(whole["first"], whole["first"] + whole["seeds"])
     runs: dict[object, tuple[Row, Path]] = {}
     for shard in directories:
         file, campaign = shard / whole["ledger"], documents.document(shard / shards.FILE).get("campaign")
@@ -55,22 +53,21 @@ def merge(whole: Row, directories: list[Path], out: Path) -> Row:
                 whole["commit"],
                 whole["options"],
             ):
-                continue  # an earlier soak test of the same name
+                continue  # an earlier campaign of the same name
             is_seed = row.get("origin", "seed") == "seed"
-            key = row["seed"] if is_seed else (row["seed"], row.get("digest"))
+            key = row.get("item", row["seed"]) if is_seed else (row["seed"], row.get("digest"))
             # Only a harness failure is superseded by a later run of its seed.
             if (not is_seed or key in seeds) and (key not in runs or worst([runs[key][0]["exit"]]) in (0, HARNESS)):
                 runs[key] = row, shard
     rows = [_relocated(row, shard, out) for row, shard in runs.values()]
     (out / whole["ledger"]).write_text("".join(json.dumps(row) + "\n" for row in rows))
-    shards.describe(out, whole["ledger"], whole["commit"], whole["options"], seeds)
+    shards.describe(out / whole["ledger"], whole["commit"], whole["options"], seeds)
     missing = [seed for seed in seeds if seed not in runs]
     codes = [row["exit"] for row in rows]
-    tally = Counter(OUTCOME_WORDS[code] for code in codes)
     return {
         "exit": worst(codes + [UNKNOWN] * bool(missing)),
         "runs": len(rows),
-        **{word: tally[word] for word in OUTCOME_WORDS.values()},
+        **findings.tally(rows),
         "missing": len(missing),
         "missing_seeds": missing[:MISSING_SHOWN],
         "findings": findings.grouped(rows),

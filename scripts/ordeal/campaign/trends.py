@@ -8,11 +8,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from ordeal.campaign import documents
+from ordeal.campaign import availability, documents, findings
 from ordeal.campaign.documents import Row
-from ordeal.compare import availability
 from ordeal.errors import OUTCOME_WORDS, VERDICT_CODES, usage
-from ordeal.simulation import findings
 
 SLOWER_BY, SLOWER_S, FAULTS_MIN = 1.5, 0.5, 3  # a median recovery time counts as slower only beyond all of these
 

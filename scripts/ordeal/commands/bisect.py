@@ -1,7 +1,6 @@
 """`ordeal bisect`: finds the first Kafka release or build that changes the verdict."""
 
 import argparse
-import functools
 
 from ordeal.cli import Parser
 from ordeal.compare import bisection, campaign
@@ -29,14 +28,18 @@ def parser() -> Parser:
 @campaign.failures_as_untestable()
 def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
     sides = _sides(arguments.range)
-    trials = campaign.Campaign("bisect", arguments, terminal)
+    trials = campaign.Campaign("bisect", sides, arguments, terminal)
+    with trials.runner:
+        return _bisect(sides, trials, terminal)
 
-    @functools.cache
+
+def _bisect(sides: list[str], trials: campaign.Campaign, terminal: Terminal) -> int:
     def series(side: str) -> Series:
         return trials.series(side, str(sides.index(side) + 1))
 
     def is_new(side: str) -> bool | None:
-        decided, error = attempt(lambda: ends.is_new(series(side), trials.seeds(old, series(side), new)))
+        error = attempt(lambda: trials.make_ready(side))[1]
+        decided = None if error else ends.is_new(series(side), trials.seeds(old, series(side), new))
         if decided is None:
             terminal.phase("bisect", f"{side} is skipped: {error or 'its trials did not decide'}")
         else:

@@ -2,7 +2,6 @@
 
 import argparse
 
-from ordeal import workers
 from ordeal.cli import Parser
 from ordeal.compare import campaign
 from ordeal.terminal import Terminal
@@ -26,15 +25,14 @@ def parser() -> Parser:
         "options of `ordeal run` in quotes, or default",
     )
     p.add_argument("b", metavar="B", help="the candidate, in the same forms")
-    p.add_argument("--cluster", metavar="ADDRESS", help="run the trials on the workers of the Dask scheduler at this address")
     campaign.add_options(p)
     return p
 
 
 @campaign.failures_as_untestable()
 def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
-    trials = campaign.Campaign("compare", arguments, terminal)
+    trials = campaign.Campaign("compare", [arguments.a, arguments.b], arguments, terminal)
     a, b = trials.series(arguments.a, "a"), trials.series(arguments.b, "b")
-    with workers.connect(arguments.cluster, 1) as pool:
-        comparison = trials.compare(a, b, pool if pool.remote else None)
+    with trials.runner:
+        comparison = trials.compare(a, b)
     return trials.conclude(trials.describe(comparison, a, b))

@@ -1,15 +1,16 @@
 """`ordeal corpus`: the known bugs, switched on one by one; each must be caught by name, or the harness is blind to it."""
 
 import json
+import math
 import re
 import time
-from concurrent.futures import ThreadPoolExecutor, as_completed
 from pathlib import Path
 
-from ordeal import facts, paths, runs
-from ordeal.arguments import seconds_of
+from ordeal import facts, paths
+from ordeal.arguments import positive, positive_duration
+from ordeal.campaign import ledger, runner, shards
 from ordeal.cli import Once, Parser
-from ordeal.errors import HARNESS, PASS, VIOLATION, usage, worst
+from ordeal.errors import HARNESS, PASS, UNKNOWN, VIOLATION, usage, worst
 from ordeal.terminal import count, seconds
 from ordeal.toolchain import build
 from ordeal.trial import verdict
@@ -31,16 +32,16 @@ def parser() -> Parser:
     p.add_argument("--bug", metavar="NAME", action=Once, help="run only this bug, given by id (A1, or KAFKA-7164 with --kafka) or name (repl.truncate_to_hw)")
     p.add_argument("--search", action="store_true", help=f"also search for each bug with random seeds instead of its scenario, {corpus.SEARCHES} times; an interrupted "
                         "search resumes where it stopped")
-    p.add_argument("--cap", "--cpu-time", metavar="T", help="the CPU time limit of each search (default 120s)")
-    p.add_argument("--budget", metavar="T", help="the wall-clock limit for all searches; the next invocation runs the remaining ones (default: no limit)")
+    p.add_argument("--cap", "--cpu-time", type=positive_duration, metavar="T", help="the CPU time limit of each search (default 120s)")
+    p.add_argument("--budget", type=positive_duration, metavar="T", help="start no further search after this time; the next invocation runs the remaining ones (default: no limit)")
     p.add_argument("--time", metavar="T", help="the simulated duration of each run in a search (default: chosen by the simulator)")
     p.add_argument("--real", action="store_true", help="also run trials on real processes, for the bugs that real faults can trigger")
     p.add_argument("--kafka", action="store_true", help="instead, run published bugs of Apache Kafka on the last release that had each and on the first without it")
-    p.add_argument("--trials", type=int, metavar="N", help=f"with --kafka: the number of trials per release (default {KAFKA_TRIALS})")
-    p.add_argument("--jobs", type=int, metavar="N", help="the number of bugs to run in parallel (default: one per CPU)")
+    p.add_argument("--trials", type=positive, metavar="N", help=f"with --kafka: the number of trials per release (default {KAFKA_TRIALS})")
     p.add_argument("--record", action="store_true", help="record the results in docs/corpus.json and regenerate docs/evidence/known-bugs.md; with --kafka, in docs/evidence/kafka-bugs.md")
     p.add_argument("--out", metavar="DIR", help="the directory for corpus.json, junit.xml and corpus.html (default runs/<time>-corpus)")
     p.add_argument("--json", action="store_true", help="print one JSON object per bug")
+    runner.add_options(p)
     return p
 
 
@@ -49,23 +50,29 @@ def main(arguments, terminal) -> int:
         return published(arguments, terminal)
     if arguments.trials is not None:
         raise usage("--trials needs --kafka")
-    cap_s, budget_s = seconds_of("120s" if arguments.cap is None else arguments.cap, "--cap"), seconds_of(arguments.budget, "--budget") if arguments.budget else None
     for option in ("budget", "cap", "time"):
         if getattr(arguments, option) and not arguments.search:
             raise usage(f"--{option} needs --search")
-    if cap_s <= 0 or budget_s == 0 or (arguments.jobs is not None and arguments.jobs < 1):
-        raise usage("--cap and --budget must be positive, and --jobs must be at least 1")
-    build.ensure(terminal, ("ordeal-sim",))
-    chosen = wanted(arguments, corpus.bugs())
-    folder, jobs, began = runs.create("corpus", arguments.out), arguments.jobs or build.jobs(), time.monotonic()
-    rows = scripts(chosen, folder, jobs, arguments, terminal)
-    try:
-        if arguments.search:
-            search(rows, cap_s, budget_s, ["--time", arguments.time] if arguments.time else [], jobs, terminal)
-        if arguments.real:
-            real(rows, folder, terminal)
-    finally:
-        page = write(rows, folder, began, cap_s)
+    programs, cap_s, began = ("ordeal-sim", *build.TRIAL_TARGETS * arguments.real), arguments.cap or 120.0, time.monotonic()
+    build.ensure(terminal, programs)
+    chosen = shards.of(arguments.shard, every := wanted(arguments, corpus.bugs()))
+    own = ledger.OwnLedger("corpus", arguments.out, ledger.fingerprint(runner.identity_of(arguments), programs))
+    with runner.Runner(own, arguments, terminal) as campaign:
+        found = {row["id"]: row for row in campaign.run(map(corpus.script_job, chosen), len(chosen), refine=add_report)}
+        folder, rows = campaign.directory, [found[bug["id"]] for bug in chosen if bug["id"] in found]
+        applicable = [row for row in rows if row["code"] in (corpus.CAUGHT, corpus.MISSED)]
+        try:
+            if arguments.search:
+                search(applicable, cap_s, campaign, arguments)
+            if arguments.real:
+                campaign.jobs = 1  # these schedules depend on timing
+                corpus_real.play(applicable, campaign)
+        finally:
+            page = write(rows, folder, began, cap_s)
+    if campaign.is_cut_short:
+        terminal.line("the time was up before every bug had been tested")
+        return VIOLATION if corpus.outcome(rows) == VIOLATION else UNKNOWN
+    shards.conclude(own, runner.identity_of(arguments), [bug["id"] for bug in every], [{"item": row["id"], "exit": corpus.outcome([row])} for row in rows])
     if arguments.json:
         for row in rows:
             print(json.dumps(row), flush=True)
@@ -75,24 +82,25 @@ def main(arguments, terminal) -> int:
     terminal.line(f"{corpus.tally(rows)} · {seconds(time.monotonic() - began)}")
     missed = [row["id"] for row in rows if row["code"] == corpus.MISSED]
     terminal.line((f"missed: {', '.join(missed)}; " if missed else "") + f"next: open {paths.shown(page)}")
-    return worst([corpus.outcome(rows), *[HARNESS for row in rows if (row.get("real") or {}).get("tried") and not row["real"]["caught"]]])
+    return corpus.outcome(rows)
 
 
 def published(arguments, terminal) -> int:
-    for option in ("group", "search", "budget", "cap", "time", "real", "jobs"):
+    for option in ("group", "search", "budget", "cap", "time", "real"):
         if getattr(arguments, option) not in (None, False):
             raise usage(f"--{option} cannot be combined with --kafka")
-    trials = KAFKA_TRIALS if arguments.trials is None else arguments.trials
-    if trials < 1:
-        raise usage("--trials must be at least 1")
-    bugs, first = kafka_corpus.select(arguments.bug), int(time.time()) * 1000
+    bugs, rows = shards.of(arguments.shard, every := kafka_corpus.select(arguments.bug)), []
     build.ensure(terminal)
-    directory, rows = runs.create("corpus-kafka", arguments.out), []
-    for bug in bugs:
-        rows.append(kafka_corpus.reproduce(bug, range(first, first + trials), directory, terminal))
-        (directory / "kafka-bugs.json").write_text(json.dumps(rows, indent=1) + "\n")
-        if arguments.record:
-            kafka_corpus.record(rows)
+    own = ledger.OwnLedger("corpus-kafka", arguments.out, ledger.fingerprint(runner.identity_of(arguments), build.TRIAL_TARGETS))
+    directory, seeds = own.file.parent, range(own.new_seed, own.new_seed + (arguments.trials or KAFKA_TRIALS))
+    with runner.Runner(own, arguments, terminal) as campaign:
+        for row in filter(None, (kafka_corpus.reproduce(bug, seeds, campaign) for bug in bugs)):
+            rows.append(row)
+            (directory / "kafka-bugs.json").write_text(json.dumps(rows, indent=1) + "\n")
+            if arguments.record:
+                kafka_corpus.record(rows)
+    results = [{"item": row["id"], "exit": VIOLATION if row["fixed"]["failed"] else PASS if row["reproduced"] else HARNESS} for row in rows]
+    shards.conclude(own, runner.identity_of(arguments), [bug.id for bug in every], results)
     terminal.line("")
     for bug, row in zip(bugs, rows):
         if arguments.json:
@@ -100,8 +108,8 @@ def published(arguments, terminal) -> int:
         word = terminal.paint(f"{'reproduced' if row['reproduced'] else 'NOT REPRODUCED':<14}", "green" if row["reproduced"] else "red")
         terminal.line(f"  {bug.id:<12} {word} {bug.violates} in {kafka_corpus.ratio(row['faulty'])} trials of {bug.faulty}; "
                       f"violations in {kafka_corpus.ratio(row['fixed'])} of {bug.fixed}")
-    terminal.line(f"{sum(row['reproduced'] for row in rows)} of {count(len(rows), 'bug')} reproduced; the trials are in {paths.shown(directory)}")
-    return worst([VIOLATION if row["fixed"]["failed"] else PASS if row["reproduced"] else HARNESS for row in rows])
+    terminal.line(f"{sum(row['reproduced'] for row in rows)} of {count(len(bugs), 'bug')} reproduced; the trials are in {paths.shown(directory)}")
+    return worst([row["exit"] for row in results] + [UNKNOWN] * campaign.is_cut_short)
 
 
 def wanted(arguments, bugs: list[dict]) -> list[dict]:
@@ -117,72 +125,28 @@ def wanted(arguments, bugs: list[dict]) -> list[dict]:
     return chosen
 
 
-def scripts(bugs: list[dict], folder: Path, jobs: int, arguments, terminal) -> list[dict]:
-    found: dict[str, dict] = {}
-    with ThreadPoolExecutor(max_workers=jobs) as pool:
-        futures = [pool.submit(corpus.play, bug, folder) for bug in bugs]
-        try:
-            for future in as_completed(futures):
-                row = future.result()
-                found[row["id"]] = row
-                terminal.live("corpus", f"{len(found)}/{len(bugs)} run · {sum(r['code'] == corpus.CAUGHT for r in found.values())} caught", row["id"])
-        finally:
-            for future in futures:
-                future.cancel()
-    for row in found.values():
-        where = Path(row["folder"]) if row.get("folder") else None
-        if where and (where / "verdict.json").is_file():
-            row["report"] = str(verdict.render(where))
-    terminal.clear()
-    return [found[bug["id"]] for bug in bugs]
+def add_report(row: dict) -> None:
+    if row.get("folder") and Path(row["folder"], "verdict.json").is_file():
+        row["report"] = str(verdict.render(Path(row["folder"])))
 
 
-def search(rows: list[dict], cap_s: float, budget_s: float | None, words: list[str], jobs: int, terminal) -> None:
-    campaign = corpus.Search(paths.runs_dir() / "corpus-search.json", cap_s, words)
-    applicable = [row for row in rows if row["code"] in (corpus.CAUGHT, corpus.MISSED)]
-    todo = campaign.todo([row["name"] for row in applicable])
-    known = corpus.SEARCHES * len(applicable) - len(todo)
-    if known:
-        terminal.line(f"  search    {known} of {corpus.SEARCHES * len(applicable)} searches are already recorded in {paths.shown(campaign.path)}")
-    state = {"ended": 0, "hits": 0}
-
-    def on_world(name, turn, before, row):
-        worlds, cpu = (before[key] + row[key] for key in ("seeds", "cpu_s"))
-        terminal.live("search", f"{state['ended']}/{len(todo)} searches · {state['hits']} found",
-                      f"{name} search {turn + 1}: {worlds} seeds, {before['variants'] + row['variants']} variants, {cpu:.0f} s")
-
-    with ThreadPoolExecutor(max_workers=jobs) as pool:
-        futures = {pool.submit(campaign.run, name, turn, on_world): (name, turn) for name, turn in todo}
-        try:
-            for future in as_completed(futures, budget_s):
-                name, turn = futures[future]
-                result = future.result()
-                state["ended"] += 1
-                state["hits"] += result["found"]
-                terminal.line(f"  search    {name} {turn + 1}/{corpus.SEARCHES}: {_searched(result)}")
-        except TimeoutError:
-            terminal.line(f"  search    the time budget is used up; {len(todo) - state['ended']} searches remain for the next invocation")
-        finally:
-            for future in futures:
-                future.cancel()
-            campaign.stop()
-    for row in applicable:
-        row["search"] = corpus.summary_of(campaign.results(row["name"]), cap_s)
+def search(rows: list[dict], cap_s: float, whole: runner.Runner, arguments) -> None:
+    """The first searches of all bugs come before the second ones. They have a ledger that any invocation continues."""
+    words, terminal = ["--time", arguments.time] if arguments.time else [], whole.terminal
+    jobs = {job.key: job for job in (corpus.search_job(row, turn, cap_s, words) for turn in range(corpus.SEARCHES) for row in rows)}
+    own = ledger.Ledger(paths.runs_dir() / "corpus-search" / ledger.FILE, ledger.fingerprint([cap_s, words], ["ordeal-sim"]), jobs)
+    campaign = runner.Runner(own, arguments, terminal)
+    campaign.deadline = min(whole.deadline, time.monotonic() + (arguments.budget or math.inf))
+    for result in campaign.run(jobs.values(), len(jobs)):
+        what = f"{result['violated'][0]} after {result['cpu_s']:.0f} s" if result["found"] else f"not found; the mutation took effect in {result['exercised']}"
+        alarm = f" · {result['crashed']} crashed; seed {result['alarm']['seed']} fails for another reason" if "alarm" in result else ""
+        terminal.line(f"  search    {result['job']}: {what} · {count(result['seeds'], 'seed')}, {count(result['variants'], 'future')}{alarm}")
+    if campaign.is_cut_short:
+        terminal.line(f"  search    the time budget is used up; {len(jobs) - len(own.rows)} searches remain for the next invocation")
+    for row in rows:
+        row["search"] = corpus.summary_of([one for key, one in sorted(own.rows.items()) if key.split()[0] == row["name"]], cap_s, row["property"])
         if row["code"] == corpus.MISSED and not row.get("scripted") and row["search"] and row["property"] in row["search"]["named"]:
             row |= {"code": corpus.CAUGHT, "caught": True, "named": row["property"], "why": "found by search; it has no scenario"}
-
-
-def _searched(result: dict) -> str:
-    world = f"seed {result['seed']}" + (f", variant {result['variant']}," if result.get("variant") else "")
-    what = f"{world} violates {', '.join(result['named'])}" if result["found"] else f"not found; the mutation took effect in {result['exercised']}"
-    crashed = f" · {result['crashed']} crashed" if result["crashed"] else ""
-    return f"{what} · {count(result['seeds'], 'seed')}, {count(result['variants'], 'variant')}, {result['cpu_s']:.0f} s{crashed}"
-
-
-def real(rows: list[dict], folder: Path, terminal) -> None:
-    for row in rows:
-        if row["code"] in (corpus.CAUGHT, corpus.MISSED):
-            row["real"] = corpus_real.play(row, folder, terminal)
 
 
 def write(rows: list[dict], folder: Path, began: float, cap_s: float) -> Path:

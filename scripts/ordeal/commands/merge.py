@@ -1,21 +1,20 @@
-"""`ordeal merge`: one verdict for the shards of a soak test."""
+"""`ordeal merge`: one verdict for the shards of a campaign."""
 
 import argparse
 import json
 from pathlib import Path
 
 from ordeal import paths, runs
-from ordeal.campaign import merge
+from ordeal.campaign import findings, merge
 from ordeal.cli import Parser
 from ordeal.errors import OUTCOME_WORDS
-from ordeal.simulation import findings
 from ordeal.terminal import Terminal, count
 
 
 def parser() -> Parser:
     p = Parser(
         "merge",
-        "Merge the results of `ordeal soak --shard I/N`. Each finding is listed once. The verdict is UNKNOWN if a seed is missing, "
+        "Merge the results of runs with --shard I/N. Each finding is listed once. The verdict is UNKNOWN if a seed is missing, "
         "for example because a job was cancelled.",
         "  ./ordeal merge artifacts --out runs/soak-night",
     )
@@ -32,7 +31,7 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
         print(json.dumps(found))
     findings.show(terminal, found["findings"])
     if found["missing"]:
-        terminal.line(f"{found['missing']:,} of {count(whole['seeds'], 'seed')} did not run, first seed {found['missing_seeds'][0]}")
+        terminal.line(f"{found['missing']:,} of {whole['seeds']:,} seeds or items did not run, first {found['missing_seeds'][0]}")
     tally = ", ".join(f"{found[word]:,} {word}" for word in OUTCOME_WORDS.values() if found[word]) or "nothing was run"
     terminal.line(f"{count(found['runs'], 'run')} of {count(len(directories), 'shard')}: {tally} · {paths.shown(Path(found['directory']))}")
     return int(found["exit"])

@@ -2,27 +2,28 @@
 
 import argparse
 import dataclasses
+import functools
 import json
-import time
+import tempfile
 from collections import Counter
-from collections.abc import Iterator
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from typing import Any
 
-from ordeal import facts, paths, runs
-from ordeal.arguments import seconds_of
+from ordeal import paths
+from ordeal.arguments import positive_duration
+from ordeal.campaign import ledger, runner, shards
+from ordeal.campaign.documents import Row
+from ordeal.campaign.jobs import Job, Site
 from ordeal.cli import Parser
-from ordeal.errors import PASS, VIOLATION, usage
-from ordeal.simulation import simulator
-from ordeal.tail import append
+from ordeal.errors import PASS, UNKNOWN, VIOLATION, usage, worst
+from ordeal.simulation import changed, simulator
+from ordeal.simulation.jobs import Source
+from ordeal.simulation.search import Strategy
 from ordeal.terminal import Terminal, seconds
 from ordeal.toolchain import build
-from ordeal.validation import mutant_build, mutants
-from ordeal.validation.detection import Bug, Measurement
+from ordeal.validation import detection, mutant_build, mutants
 
 QUICK_S = 90
-Row = dict[str, Any]
+UNCHANGED = "the unchanged broker"
 
 
 def parser() -> Parser:
@@ -38,44 +39,63 @@ def parser() -> Parser:
     p.add_argument("--mutants", type=int, default=40, metavar="N", help="the number of mutants (default 40)")
     p.add_argument("--known", nargs="?", const="", metavar="GROUPS", help="search for the known bugs instead, or those of some groups")
     p.add_argument("--only", action="append", metavar="TEXT", help="search only for the bugs whose names contain this; can be repeated")
-    p.add_argument("--budget", default=f"{QUICK_S}s", metavar="T", help=f"the CPU time per bug (default {QUICK_S}s)")
+    p.add_argument("--budget", type=positive_duration, default=QUICK_S, metavar="T", help=f"the CPU time per bug (default {QUICK_S}s)")
     p.add_argument("--revision", metavar="REV", help="measure the simulator of this commit, with the same mutants")
     p.add_argument("--no-futures", action="store_true", help="run only new seeds")
+    p.add_argument("--changed", action="store_true", help="aim at the line of each mutant, as `ordeal sim --changed` would")
     p.add_argument("--first", type=int, metavar="N", help="the first seed of each search (default: from the clock)")
-    p.add_argument("--jobs", type=int, metavar="N", help="the number of parallel searches (default: one per CPU)")
     p.add_argument("--list", action="store_true", help="only list the mutants")
     p.add_argument("--out", metavar="DIR", help="the output directory (default runs/<time>-mutate)")
     p.add_argument("--json", action="store_true", help="print one JSON object per bug")
+    runner.add_options(p)
     return p
 
 
 def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
-    budget_s = seconds_of(arguments.budget, "--budget")
-    if not 1 <= arguments.mutants <= mutant_build.MUTANTS_MAX or (arguments.jobs is not None and arguments.jobs < 1) or budget_s <= 0:
-        raise usage(f"--mutants must be from 1 to {mutant_build.MUTANTS_MAX}, and --jobs and --budget must be positive")
+    if not 1 <= arguments.mutants <= mutant_build.MUTANTS_MAX:
+        raise usage(f"--mutants must be from 1 to {mutant_build.MUTANTS_MAX}")
+    if arguments.cluster and (arguments.known is None or arguments.revision):
+        raise usage("--cluster needs --known without --revision, because the workers have only their own simulator")
+    if arguments.changed and (arguments.known is not None or arguments.revision or arguments.no_futures):
+        raise usage("--changed cannot be combined with --known, --revision or --no-futures")
     sample = mutants.sample(paths.ROOT, arguments.sample, arguments.mutants) if arguments.known is None else []
+    groups = {str(one): one.kind for one in sample} or _known(arguments.known, terminal)
+    names = shards.of(arguments.shard, every := _selected(list(groups), arguments.only))
     if arguments.list:
-        terminal.lines(_selected(list(map(str, sample)), arguments.only))
+        terminal.lines(names)
         return PASS
-    first = int(time.time()) * 1000 if arguments.first is None else arguments.first
-    options = ["--budget", arguments.budget, "--first", str(first), *["--no-futures"] * arguments.no_futures]
-    out, rows = runs.create("mutate", arguments.out), []
-    with ThreadPoolExecutor(arguments.jobs or build.jobs()) as pool:
-        for row in (
-            _of_mutants(sample, arguments, options, out, pool, terminal) if sample else _of_known(arguments, options, pool, terminal)
-        ):
-            rows.append(row | {"result": _result(row, budget_s)})
-            append(out / "mutate.jsonl", rows[-1] | {"commit": arguments.revision or facts.versions().get("commit"), "options": options})
+    built, planted = mutant_build.prepare(sample, arguments.revision, terminal) if sample or arguments.revision else (None, set())
+    program = str(built / "ordeal-sim") if built else simulator.program()
+    own, rows = ledger.OwnLedger("mutate", arguments.out, ledger.fingerprint([runner.identity_of(arguments), program], ())), []
+    first = own.new_seed if arguments.first is None else arguments.first
+    options = ["--budget", f"{arguments.budget:g}s", "--first", str(first), *["--no-futures"] * arguments.no_futures]
+    aims = changed.nearest_points([(one.file, one.line) for one in sample], changed.edges_by_line(program)) if arguments.changed else {}
+    numbers = {str(one): number for number, one in enumerate(sample)}
+
+    def job_of(name: str) -> Job:
+        number = numbers.get(name, -1)
+        targets = aims.get((sample[number].file, sample[number].line), 0) if number >= 0 else 0
+        strategy = Strategy(arguments.budget, 0 if arguments.no_futures else 0.6 if targets else 0.25, targets)
+        source = Source([] if sample else ["--mutate", name], flags=["--points"] * bool(strategy.futures), command=[program] * bool(built))
+        if number >= 0 and number not in own.rows[UNCHANGED]["reached_mutants"]:  # so it costs nothing
+            return Job(name, first, lambda _: {"exit": PASS, "planted": number in planted, "reached": False, "differed": False})
+        return Job(name, first, functools.partial(_search, source, number, first, strategy))
+
+    with runner.Runner(own, arguments, terminal) as campaign:
+        alarms = [row for row in campaign.run([job_of(UNCHANGED)] if sample else [], timed=False) if "alarm" in row]
+        for row in alarms or campaign.run(map(job_of, names), len(names)):
+            rows.append(row | {"name": row["job"], "group": groups.get(row["job"], "none"), "result": _result(row, arguments.budget)})
             if arguments.json:
                 print(json.dumps(rows[-1]), flush=True)
-            terminal.line(f"  {row['name']}: " + (f"found after {seconds(row['cpu_s'])}" if "cpu_s" in row else rows[-1]["result"]))
-    groups = sorted({row["group"] for row in rows})
-    for group, some in [*((group, [row for row in rows if row["group"] == group]) for group in groups), ("all", rows)]:
-        terminal.line(
-            f"{group} ({len(some)}): " + ", ".join(f"{n} {text}" for text, n in Counter(row["result"] for row in some).most_common())
-        )
-    terminal.line(f"details: {paths.shown(out / 'mutate.jsonl')}")
-    return VIOLATION if any("alarm" in row for row in rows) else PASS
+            terminal.line(f"  {row['job']}: " + (f"found after {seconds(row['cpu_s'])}" if "cpu_s" in row else rows[-1]["result"]))
+    details, stamp = campaign.directory / "mutate.jsonl", {"commit": arguments.revision or own.commit, "options": options}
+    details.write_text("".join(json.dumps(row | stamp) + "\n" for row in rows))
+    for group in (*sorted({row["group"] for row in rows}), "all"):
+        results = Counter(row["result"] for row in rows if group in (row["group"], "all"))
+        terminal.line(f"{group} ({results.total()}): " + ", ".join(f"{n} {text}" for text, n in results.most_common()))
+    terminal.line(f"details: {paths.shown(details)}")
+    shards.conclude(own, runner.identity_of(arguments), every, [row | {"item": row["name"], "campaign": None} for row in rows])
+    return worst([row["exit"] for row in rows] + [UNKNOWN] * campaign.is_cut_short)
 
 
 def _selected(names: list[str], only: list[str] | None) -> list[str]:
@@ -101,43 +121,19 @@ def _result(row: Row, budget_s: float) -> str:
     )
 
 
-def _of_known(arguments: argparse.Namespace, options: list[str], pool: ThreadPoolExecutor, terminal: Terminal) -> Iterator[Row]:
+def _known(groups: str, terminal: Terminal) -> dict[str, str]:
     build.ensure(terminal, ("ordeal-sim",))
-    known = [bug for bug in simulator.ask("--list", "bugs") if "absence" not in bug]
-    bugs = [Bug(bug["name"], bug["id"][0], ("--mutate", bug["name"])) for bug in known if bug["id"][0] in (arguments.known or bug["id"])]
+    bugs = [bug for bug in simulator.ask("--list", "bugs") if "absence" not in bug and bug["id"][0] in (groups or bug["id"])]
     if not bugs:
-        raise usage(f"--known {arguments.known}: there is no such group", "name groups by their letters, such as DHI")
-    names = _selected([bug.name for bug in bugs], arguments.only)
-    programs = mutant_build.prepare([], arguments.revision, terminal)[0] if arguments.revision else Path(simulator.program()).parent
-    return pool.map(Measurement(programs, options).search, [bug for bug in bugs if bug.name in names])
+        raise usage(f"--known {groups}: there is no such group", "name groups by their letters, such as DHI")
+    return {bug["name"]: bug["id"][0] for bug in bugs}
 
 
-def _of_mutants(
-    sample: list[mutants.Mutant], arguments: argparse.Namespace, options: list[str], out: Path, pool: ThreadPoolExecutor, terminal: Terminal
-) -> Iterator[Row]:
-    """A first search without a mutant shows which of them it reaches, so that the others cost nothing."""
-    names = _selected(list(map(str, sample)), arguments.only)
-    programs, planted = mutant_build.prepare(sample, arguments.revision, terminal)
-    measurement = Measurement(programs, options)
-
-    def search(number: int, bug: Bug) -> tuple[Row, list[tuple[bool, bool]]]:
-        mutant_build.new_counts(counts := out / f"counts-{number}")
-        environment = {mutant_build.ENABLED: str(number), mutant_build.COUNTS: str(counts)}
-        row, flags = measurement.search(dataclasses.replace(bug, environment=environment)), mutant_build.counts_in(counts)
-        counts.unlink()
-        return row, flags
-
-    terminal.phase("search", "running the unchanged broker")
-    unchanged, flags = search(-1, Bug("the unchanged broker", "none"))
-    if "alarm" in unchanged:
-        yield unchanged
-        return
-
-    def of_mutant(number: int) -> Row:
-        bug = Bug(str(sample[number]), sample[number].kind)
-        if not flags[number][0]:
-            return {"name": bug.name, "group": bug.group, "planted": number in planted, "reached": False, "differed": False}
-        row, own = search(number, bug)
-        return row | {"differed": own[number][1]}
-
-    yield from pool.map(of_mutant, [number for number, mutant in enumerate(sample) if str(mutant) in names])
+def _search(source: Source, mutant: int, first: int, strategy: Strategy, site: Site) -> Row:
+    with tempfile.NamedTemporaryFile(prefix="ordeal-counts-") as scratch:
+        mutant_build.new_counts(counts := Path(scratch.name))
+        command = ["env", f"{mutant_build.ENABLED}={mutant}", f"{mutant_build.COUNTS}={counts}", *(source.command or [simulator.program()])]
+        row = detection.search_for(dataclasses.replace(source, command=command), first, strategy, site)
+        flags = mutant_build.counts_in(counts)
+    row |= {"differed": flags[mutant][1] if mutant >= 0 else row["exercised"] > 0, "exit": VIOLATION if "alarm" in row else PASS}
+    return row | ({"reached_mutants": [number for number, (reached, _) in enumerate(flags) if reached]} if mutant < 0 else {})

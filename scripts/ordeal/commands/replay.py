@@ -5,14 +5,15 @@ import json
 from pathlib import Path
 
 from ordeal import confinement, layout, paths, runs
+from ordeal.arguments import positive
+from ordeal.campaign import findings, jobs, ledger, runner
 from ordeal.cli import Parser
 from ordeal.commands import sim
 from ordeal.config.spec import Spec
-from ordeal.errors import HARNESS, VIOLATION, OrdealError, usage, worst
+from ordeal.errors import UNKNOWN, VIOLATION, usage, worst
 from ordeal.errors import OUTCOME_WORDS as WORDS
 from ordeal.simulation import replay, sweeps
 from ordeal.toolchain import build
-from ordeal.trial.trial import Trial
 
 
 def parser() -> Parser:
@@ -21,17 +22,17 @@ def parser() -> Parser:
                         "repeats exactly; its digest verifies this, and it gets a new report.",
                "  ./ordeal replay latest --times 5\n  ./ordeal replay 4711 --trace\n  ./ordeal replay runs/20260301-120000-sim/seed-4711")
     p.add_argument("what", help="a run directory, the name of a run, or a simulation seed")
-    p.add_argument("--times", "--repeat", type=int, default=1, metavar="N", help="repeat a trial N times and count the outcomes")
+    p.add_argument("--times", "--repeat", type=positive, default=1, metavar="N", help="repeat a trial N times and count the outcomes")
     p.add_argument("--trace", action="store_true", help="print every event of a simulation")
     p.add_argument("--allow-shared", action="store_true", help="start a trial's Compose project even if parts of it cannot be isolated")
     sim.add_world_options(p)
     p.add_argument("--json", action="store_true", help="print the results as JSON")
+    p.add_argument("--out", metavar="DIR", help="the directory for the ledger of repeated trials (default runs/<time>-replay)")
+    runner.add_options(p, shards=False)
     return p
 
 
 def main(arguments, terminal) -> int:
-    if arguments.times < 1:
-        raise usage("--times must be at least 1")
     if arguments.what.isdigit():
         _once(arguments)
         return replay.seed(int(arguments.what), sweeps.arguments_of(arguments), arguments, terminal)
@@ -48,31 +49,28 @@ def main(arguments, terminal) -> int:
 
 
 def _once(arguments) -> None:
-    if arguments.times > 1:
-        raise usage("--times does not apply to a simulation, which repeats exactly")
+    if arguments.times > 1 or arguments.out or arguments.jobs or arguments.cluster or arguments.max_time:
+        raise usage("--times and the options of a campaign do not apply to a simulation, which repeats exactly")
 
 
 def _real(arguments, terminal) -> int:
     spec = load_spec(arguments.what)
     spec.target_options |= {"allow_shared": True} if arguments.allow_shared and "compose" in spec.target_options else {}
     build.ensure(terminal)
-    outcomes = []
-    for turn in range(arguments.times):
-        try:
-            outcomes.append(Trial(spec, terminal).run())
-        except OrdealError as error:
-            if error.code != HARNESS:
-                raise
-            terminal.line(f"  {error.message}")
-            outcomes.append(HARNESS)
-        if arguments.times > 1:
-            terminal.line(f"{turn + 1} of {arguments.times}: {WORDS[outcomes[-1]]}")
-    failed = outcomes.count(VIOLATION)
+    turns = (jobs.trial_job(f"turn-{turn + 1}", spec, is_listed=not arguments.cluster) for turn in range(arguments.times))
+    if arguments.times == 1 and not (arguments.cluster or arguments.out):
+        outcomes = [next(turns).run(jobs.Site(paths.runs_dir(), terminal))["exit"]]
+    else:
+        runner.check_parallel(arguments, spec)
+        own = ledger.OwnLedger("replay", arguments.out, ledger.fingerprint_of_trials([spec], [spec.seed, arguments.times]))
+        with runner.Runner(own, arguments, terminal) as campaign:
+            for turn, row in enumerate(campaign.run(turns, arguments.times, trials=True), 1):
+                terminal.line(f"{turn} of {arguments.times}: {WORDS[row['exit']]}")
+        outcomes = [row["exit"] for row in own.rows.values()]
+        findings.conclude(own.rows.values(), "trial", campaign.directory, terminal)
     if arguments.json:
-        print(json.dumps({"exit": worst(outcomes), "times": len(outcomes), "failed": failed, "outcomes": outcomes}))
-    if arguments.times > 1:
-        terminal.line(f"failed {failed} of {len(outcomes)} times; next: ./ordeal report latest")
-    return worst(outcomes)
+        print(json.dumps({"exit": worst(outcomes or [UNKNOWN]), "times": len(outcomes), "failed": outcomes.count(VIOLATION), "outcomes": outcomes}))
+    return worst(outcomes or [UNKNOWN])
 
 
 def load_spec(name: str) -> Spec:

@@ -3,7 +3,6 @@
 import json
 import os
 import shlex
-import subprocess
 import tempfile
 from pathlib import Path
 
@@ -13,6 +12,7 @@ from ordeal.cli import Parser
 from ordeal.commands import sim
 from ordeal.errors import HARNESS, PASS, USAGE, VIOLATION, OrdealError, usage
 from ordeal.simulation import simulator, sweeps
+from ordeal.simulation.jobs import Source
 from ordeal.terminal import seconds
 from ordeal.toolchain import build
 
@@ -84,15 +84,8 @@ def _source(arguments, scratch: Path, terminal) -> tuple[Path, list[str], Path]:
 
 
 def _shrink(source: Path, target: Path, mutations: list[str], budget: float, terminal) -> dict:
-    command = [simulator.program(), "--shrink", str(source), "--budget", f"{budget:g}s", "--out", str(target), "--json"]
-    command += [word for bug in mutations for word in ("--mutate", bug)]
     terminal.live("shrink", f"trying smaller scenarios for up to {seconds(budget)}")
-    try:
-        done = subprocess.run(command, capture_output=True, text=True, errors="replace", timeout=budget * 2 + simulator.WORLD_LIMIT_S)
-    except subprocess.TimeoutExpired as error:
-        raise OrdealError(f"shrinking took far longer than its budget of {seconds(budget)}", "try a smaller scenario, or report this as a bug") from error
-    if done.returncode == USAGE:
-        raise OrdealError(done.stderr.strip().splitlines()[0] if done.stderr.strip() else "the simulator rejected the options", "./ordeal shrink --help", USAGE)
+    done = Source([word for bug in mutations for word in ("--mutate", bug)]).shrink(source, target, budget)
     rows = [json.loads(line) for line in done.stdout.splitlines() if line.startswith("{")]
     if done.returncode not in (PASS, VIOLATION) or (done.returncode == PASS and (not rows or not target.is_file())):
         raise OrdealError(f"the shrinker exited with code {done.returncode}", "the original scenario is unchanged", HARNESS, done.stdout + done.stderr)

@@ -1,20 +1,20 @@
 """`ordeal sim`: simulated worlds by seed, with progress, a folder for each world that did not pass, and how to see it again."""
 
-import itertools
 import json
 import os
 import shlex
 import time
 from pathlib import Path
 
-from ordeal import facts, paths, runs, workers
-from ordeal.arguments import seconds_of
+from ordeal import facts, paths
+from ordeal.arguments import positive, positive_duration, seconds_of
+from ordeal.campaign import findings, ledger, runner, shards
 from ordeal.cli import Parser
 from ordeal.config import group_protocol, workloads
-from ordeal.errors import OUTCOME_WORDS as WORDS
-from ordeal.errors import PASS, UNKNOWN, usage, worst
-from ordeal.simulation import changed, findings, guided, marks, pairs, search, simulator, sweeps
-from ordeal.terminal import count
+from ordeal.errors import PASS, UNKNOWN, usage
+from ordeal.simulation import changed, marks, pairs, search, simulator, sweeps
+from ordeal.simulation.jobs import Source
+from ordeal.terminal import count, seconds
 from ordeal.toolchain import build
 from ordeal.trial import verdict
 
@@ -32,23 +32,23 @@ def parser() -> Parser:
                "  ./ordeal sim --seeds 1000 --jobs 2\n  ./ordeal sim --budget 10m --corpus corpus\n  ./ordeal sim --changed main\n  ./ordeal sim 7 100-120 --marks\n  ./ordeal sim --seeds 20 --mutate repl.truncate_to_hw\n"
                "  ./ordeal sim --scenario repl.truncate_to_hw --mutate repl.truncate_to_hw")
     p.add_argument("given", nargs="*", metavar="SEED", help="the seeds to run, such as 7 or 100-120 (default: --seeds seeds, starting at --first)")
-    p.add_argument("--seeds", type=int, metavar="N", help=f"the number of seeds to run (default {DEFAULT_SEEDS})")
+    p.add_argument("--seeds", type=positive, metavar="N", help=f"the number of seeds to run (default {DEFAULT_SEEDS})")
     p.add_argument("--first", "--first-seed", type=int, metavar="N", help="the first seed (default: the seed in the plan, or 1)")
-    p.add_argument("--jobs", type=int, metavar="N", help="the number of parallel processes (default: one per CPU)")
     p.add_argument("--scenario", metavar="FILE|NAME", help="run this scenario instead of a generated one, with its own seed unless seeds are given (see docs/formats/scenario.md)")
     p.add_argument("--budget", metavar="T", help="search for this much CPU time, with new seeds and with futures of those that reached rare code "
                                                  f"(default with --corpus or --changed: {DEFAULT_BUDGET})")
-    guided.add_corpus_option(p)
+    p.add_argument("--corpus", metavar="DIR", help=sweeps.CORPUS_HELP)
     p.add_argument("--changed", nargs="?", const="HEAD", metavar="REV", help="aim the search at the broker's lines that differ from this commit (default HEAD)")
     p.add_argument("--no-futures", action="store_true", help="with --budget: run only new seeds")
     add_world_options(p)
-    p.add_argument("--twice", "--check-determinism", action="store_true", help="run every seed twice and compare the runs (default: a random one in twenty)")
+    p.add_argument("--twice", "--check-determinism", action="store_true", help="run every seed twice and compare the runs (default: one in twenty)")
     p.add_argument("--marks", "--coverage", action="store_true", help="list the rare code branches that were reached and those that were not, and the pairs of features that did not occur")
     p.add_argument("--until-fail", action="store_true", help="stop at the first run that does not pass")
     p.add_argument("--keep", action="store_true", help="also store the runs that pass")
-    p.add_argument("--limit", "--timeout", default="180s", metavar="T", help="the wall-clock time after which an unresponsive simulation counts as a harness failure (default 180s)")
+    p.add_argument("--limit", "--timeout", type=positive_duration, default="180s", metavar="T", help="the wall-clock time after which an unresponsive simulation counts as a harness failure (default 180s)")
     p.add_argument("--out", metavar="DIR", help="the output directory (default runs/<time>-sim)")
     p.add_argument("--json", action="store_true", help="print one JSON object per seed")
+    runner.add_options(p)
     return p
 
 
@@ -65,66 +65,38 @@ def add_world_options(p) -> None:
     p.add_argument("--mutate", action="append", default=[], metavar="NAME", help="enable a mutation, which injects a known bug; can be repeated")
 
 
-def seeds_of(arguments) -> list[int]:
-    if arguments.given and (arguments.seeds is not None or arguments.first is not None):
-        raise usage("a list of seeds cannot be combined with --seeds or --first")
-    if arguments.given:
-        return simulator.seeds_of(arguments.given)
-    wanted, first = DEFAULT_SEEDS if arguments.seeds is None else arguments.seeds, 1 if arguments.first is None else arguments.first
-    if wanted < 1 or first < 0:
-        raise usage("--seeds must be at least 1, and --first must not be negative")
-    return simulator.seed_range(first, wanted)
-
-
 def main(arguments, terminal) -> int:
-    if arguments.jobs is not None and arguments.jobs < 1:
-        raise usage("--jobs must be at least 1")
-    if arguments.scenario and (more := [w for w in ("time", "plan", "workload", "group_protocol", "nodes", "plain", "small", "settings") if getattr(arguments, w)]):
-        raise usage(f"--{'set' if more[0] == 'settings' else more[0].replace('_', '-')} cannot be combined with --scenario, which sets it", f"edit {arguments.scenario}, or omit --scenario")
-    limit_s = seconds_of(arguments.limit, "--limit")
-    if arguments.budget or arguments.corpus or arguments.changed or arguments.no_futures:
-        return _search(arguments, limit_s, terminal)
-    own_seed = arguments.scenario and not (arguments.given or arguments.seeds or arguments.first)
-    seeds = [] if own_seed else seeds_of(arguments)
+    is_search = bool(arguments.budget or arguments.corpus or arguments.changed or arguments.no_futures)
+    _check(arguments, is_search)
     build.ensure(terminal, ("ordeal-sim",))
-    if arguments.plan and os.path.isfile(arguments.plan) and not arguments.given and arguments.first is None:
-        seeds = simulator.seed_range(simulator.ask("--show-world", *sweeps.arguments_of(arguments))["seed"], len(seeds))  # the plan may have a seed
-    folder = runs.create("sim", arguments.out)
-    words = sweeps.arguments_of(arguments) + (["--twice"] if arguments.twice else []) + (["--keep"] if arguments.keep else [])
-    if own_seed:
-        return _one(arguments, words, folder, limit_s, terminal)
-    sweep = simulator.Sweep(words, seeds, arguments.jobs or build.jobs(), out=folder, limit_s=limit_s)
-    rows = sweeps.run(sweep, terminal, arguments.json, arguments.until_fail, most=len(seeds) if arguments.keep else sweeps.MOST_STORED)
-    return finish(arguments, terminal, rows, sweep.counts, folder)
-
-
-def _search(arguments, limit_s: float, terminal) -> int:
-    for name in ("given", "scenario", "keep", "twice"):
-        if getattr(arguments, name):
-            raise usage(f"{'a list of seeds' if name == 'given' else f'--{name}'} cannot be combined with a search")
-    if arguments.no_futures and (arguments.corpus or arguments.changed):
-        raise usage("--corpus and --changed need futures", "omit --no-futures")
-    if (budget_s := seconds_of(arguments.budget or DEFAULT_BUDGET, "--budget")) <= 0:
-        raise usage("--budget must be positive")
-    arguments.first = int(time.time()) * 1000 if arguments.first is None else arguments.first
-    seeds = seeds_of(arguments) if arguments.seeds is not None else itertools.count(seeds_of(arguments)[0])
-    build.ensure(terminal, ("ordeal-sim",))
-    changes = changed.Changes(arguments.changed) if arguments.changed else None
-    targets = changes.points if changes else 0
-    share = 0 if arguments.no_futures else FUTURES_OF_CHANGES if targets else search.Strategy.futures
-    folder, rows = runs.create("sim", arguments.out), []
-    run = guided.GuidedRun(sweeps.arguments_of(arguments), seeds, search.Strategy(share, targets, limit_s), arguments.corpus, folder, terminal)
-    with workers.connect(None, arguments.jobs or build.jobs()) as pool:
-        for row in run.rows(pool, lambda: run.search.cpu_s >= budget_s or (arguments.until_fail and run.has_failed)):
-            rows.append(row)
+    words, changes = sweeps.arguments_of(arguments), changed.Changes(arguments.changed) if arguments.changed else None
+    share = 0 if arguments.no_futures else FUTURES_OF_CHANGES if changes and changes.points else 0.25
+    strategy = search.Strategy(seconds_of(arguments.budget or DEFAULT_BUDGET), share, changes.points if changes else 0) if is_search else search.Strategy()
+    own = ledger.OwnLedger("sim", arguments.out, ledger.fingerprint(runner.identity_of(arguments), ["ordeal-sim"]))
+    with runner.Runner(own, arguments, terminal) as campaign:
+        arguments.first = own.new_seed if is_search and arguments.first is None else arguments.first
+        seeds = shards.of(arguments.shard, every := _seeds(arguments, is_search))
+        if arguments.shard:
+            shards.describe(own.file, own.commit, words, every, own.id)
+        template = Source(words, flags=["--twice"] * arguments.twice + ["--keep"] * arguments.keep, limit_s=arguments.limit)
+        sweep = sweeps.Sweep(campaign, template, seeds, strategy, arguments.corpus)
+        for row in sweep.run(0 if is_search else len(seeds)):
             if arguments.json:
                 print(json.dumps(row), flush=True)
-    terminal.line(f"search: {run.summary()}")
-    lines, missed = (changes.lines, changes.missed(run.search.reached)) if changes else ([], [])
+            if every == [None] and row["exit"] == PASS:
+                terminal.lines(sweeps.lines_of(row))
+            if arguments.until_fail and row["exit"] != PASS and not (is_search and row["exit"] == UNKNOWN):
+                break
+    rows = sorted(own.rows.values(), key=lambda row: row["seed"])
+    if not is_search:
+        return finish(arguments, terminal, rows, sweep.marks, campaign.directory)
+    origins = ", ".join(count(many, origin.replace("corpus", "stored scenario")) for origin, many in sweep.search.runs.items())
+    terminal.line(f"search: {origins} in {seconds(sweep.search.cpu_s)} of CPU time")
+    lines, missed = (changes.lines, changes.missed(sweep.search.reached)) if changes else ([], [])
     if changes:
-        changes.show(terminal, run.search.reached)
-    code = finish(arguments, terminal, rows, run.search.marks, folder, {"changed_lines": lines, "changed_lines_not_reached": missed} if changes else {})
-    if code == UNKNOWN and sum(row["exit"] == UNKNOWN for row in rows) <= INCONCLUSIVE_MAX * len(rows):
+        changes.show(terminal, sweep.search.reached)
+    code = finish(arguments, terminal, rows, sweep.marks, campaign.directory, {"changed_lines": lines, "changed_lines_not_reached": missed} if changes else {})
+    if code == UNKNOWN and 0 < sum(row["exit"] == UNKNOWN for row in rows) <= INCONCLUSIVE_MAX * len(rows):
         terminal.line(f"no violation was found, and at most {INCONCLUSIVE_MAX:.0%} of the simulations were inconclusive")
         code = PASS
     if code == PASS and missed and len(missed) == len(lines):
@@ -133,44 +105,47 @@ def _search(arguments, limit_s: float, terminal) -> int:
     return code
 
 
-def _one(arguments, words: list[str], folder: Path, limit_s: float, terminal) -> int:
-    """A scenario with its own seed."""
-    terminal.live("sim", arguments.scenario)
-    row = simulator.world([*words, "--out", str(folder)], limit_s)
-    if arguments.json:
-        print(json.dumps(row))
-    terminal.lines(sweeps.lines_of(row))
-    return finish(arguments, terminal, [row], {}, folder)
+def _check(arguments, is_search: bool) -> None:
+    if arguments.scenario and (more := [w for w in ("time", "plan", "workload", "group_protocol", "nodes", "plain", "small", "settings") if getattr(arguments, w)]):
+        raise usage(f"--{'set' if more[0] == 'settings' else more[0].replace('_', '-')} cannot be combined with --scenario, which sets it", f"edit {arguments.scenario}, or omit --scenario")
+    if arguments.given and (arguments.seeds is not None or arguments.first is not None):
+        raise usage("a list of seeds cannot be combined with --seeds or --first")
+    for name in ("given", "scenario", "keep", "twice", "shard") if is_search else ():
+        if getattr(arguments, name):
+            raise usage(f"{'a list of seeds' if name == 'given' else f'--{name}'} cannot be combined with a search")
+    if arguments.no_futures and (arguments.corpus or arguments.changed):
+        raise usage("--corpus and --changed need futures", "omit --no-futures")
+    if seconds_of(arguments.budget or DEFAULT_BUDGET, "--budget") <= 0 or (arguments.first or 0) < 0:
+        raise usage("--budget must be positive, and --first must not be negative")
+
+
+def _seeds(arguments, is_search: bool):
+    """A scenario or a plan may have a seed of its own."""
+    if arguments.given:
+        return simulator.seeds_of(arguments.given)
+    if arguments.scenario and not (arguments.seeds or arguments.first or arguments.shard):
+        return [None]
+    if (first := arguments.first) is None:
+        first = simulator.ask("--show-world", *sweeps.arguments_of(arguments))["seed"] if os.path.isfile(arguments.plan or "") else 1
+    return simulator.seed_range(first, arguments.seeds or (simulator.SEEDS_MAX if is_search else DEFAULT_SEEDS))
 
 
 def finish(arguments, terminal, rows: list[dict], counts: dict, folder: Path, more: dict | None = None) -> int:
     from ordeal.reports import simulation
 
-    codes = [row["exit"] for row in rows]
     words = sweeps.arguments_of(arguments)
     for row in rows:
-        row["again"] = sweeps.replay_command(row, words)
         _render(row, terminal)
     document = {"schema": 1, "command": f"{paths.COMMAND} sim " + shlex.join(_typed(arguments, words)), "words": words, "versions": facts.versions(),
                 "machine": facts.machine(folder), "worlds": [_small(row) for row in rows], "marks": counts,
                 "started": time.strftime("%Y-%m-%dT%H:%M:%S"), "features": {} if arguments.scenario else pairs.coverage(rows),
                 "findings": findings.grouped(rows), **(more or {})}
     (folder / "sim.json").write_text(json.dumps(document, indent=1) + "\n")
-    page = simulation.render_sweep(folder, document)
-    if counts:
-        reached = sum(1 for n in counts.values() if n)
-        terminal.line(f"marks: {reached} of {len(counts)} rare branches reached" + ("" if arguments.marks else "; --marks lists them"))
-        if arguments.marks:
-            marks.show(terminal, counts)
+    if rows:
+        terminal.line(f"report: {paths.shown(simulation.render_sweep(folder, document))}")
+    marks.show(terminal, counts, arguments.marks)
     pairs.show(terminal, document["features"], arguments.marks)
-    if len(rows) - codes.count(PASS) > 1:
-        findings.show(terminal, document["findings"])
-    tally = ", ".join(f"{codes.count(code)} {word}" for code, word in WORDS.items() if codes.count(code))
-    bad = next((row for row in rows if row["exit"] == worst(codes)), None) if worst(codes) != PASS else None
-    terminal.line(f"{count(len(codes), 'simulation')}: {tally} · {paths.shown(page)}")
-    if bad:
-        terminal.line(f"  next: {bad['again']}")
-    return worst(codes)
+    return findings.conclude(rows, "simulation", folder, terminal)["exit"]
 
 
 def _typed(arguments, words: list[str]) -> list[str]:

@@ -1,32 +1,28 @@
-"""`ordeal soak`: many trials by seed, with a ledger that makes it resumable.
+"""`ordeal soak`: many trials or simulations by seed, in a campaign that the same name resumes."""
 
-Each finished trial is one line of runs/soak-<name>/ledger.jsonl. simulation/resumption.py decides which are reused.
-"""
-
-import copy
-import dataclasses
-import functools
+import argparse
 import json
-import shutil
 import sys
 import time
 from collections import Counter
-from pathlib import Path
 
-from ordeal import facts, paths, runs, workers
+from ordeal import paths, runs
+from ordeal.arguments import positive
+from ordeal.campaign import findings, jobs, ledger, runner, shards
 from ordeal.cli import Parser
-from ordeal.errors import HARNESS, PASS, UNKNOWN, VIOLATION, OrdealError, usage, worst
 from ordeal.errors import OUTCOME_WORDS as WORDS
-from ordeal.simulation import findings, guided, resumption, shards
-from ordeal.tail import Tail, append
-from ordeal.terminal import Terminal, count, seconds
+from ordeal.errors import PASS, usage
+from ordeal.simulation import ledger as recorded_seeds
+from ordeal.simulation import marks, pairs, search, simulator, sweeps
+from ordeal.simulation.jobs import Source
+from ordeal.terminal import count, seconds
 from ordeal.toolchain import build
-from ordeal.trial import options, verdict
-from ordeal.trial.trial import Trial
+from ordeal.trial import options
 
-OWN_OPTIONS = ("--trials", "--hours", "--first", "--first-seed", "--name", "--seed", "--cluster", "--shard")  # no part of the command that repeats one trial
-OF_SIMULATIONS = ("sim", "seeds", "jobs", "ledger", "corpus")
-OF_BOTH = ("hours", "first", "name", "cluster", "shard", "json", "yes", "target", "time", "plan", "workload", "group_protocol", "nodes", "settings", "mutate")
+OWN_OPTIONS = ("--trials", "--hours", "--first", "--first-seed", "--name", "--seed", *runner.OPTIONS)  # no part of the command that repeats one trial
+OF_SIMULATIONS = ("sim", "seeds", "ledger", "corpus")
+OF_BOTH = ("hours", "max_time", "jobs", "first", "name", "cluster", "shard", "json", "yes", "target", "time", "plan", "workload", "group_protocol", "nodes", "settings", "mutate")
+SHRINK_S = 60  # per finding
 
 
 def parser() -> Parser:
@@ -34,32 +30,28 @@ def parser() -> Parser:
                        "--seed and --out. Results are recorded in a ledger, so an interrupted soak test resumes where it stopped.",
                "  ./ordeal soak --trials 10 --time 90s\n  ./ordeal soak --name night --hours 8 --plan kills\n  ./ordeal soak --sim --seeds 1000 --jobs 2 --ledger\n"
                "  ./ordeal soak --sim --seeds 100000 --cluster tcp://scheduler:8786 --corpus corpus\n  ./ordeal soak --trials 40 --shard 2/4")
-    p.add_argument("--trials", type=int, default=10, metavar="N", help="the number of trials (default 10)")
-    p.add_argument("--hours", type=float, metavar="H", help="start no new trial after this many hours")
+    p.add_argument("--trials", type=positive, default=10, metavar="N", help="the number of trials (default 10)")
+    p.add_argument("--hours", type=float, metavar="H", help="--max-time, in hours")
     p.add_argument("--first", "--first-seed", type=int, metavar="N", help="the first seed (default 1; with --ledger, the seed after the last one recorded for this commit)")
     p.add_argument("--name", default="default", help="the name of the ledger; use the same name to resume (default: default)")
     p.add_argument("--sim", action="store_true", help="run generated simulations instead of trials on real processes")
-    p.add_argument("--seeds", type=int, metavar="N", help="with --sim: the number of seeds (default 1000)")
-    p.add_argument("--jobs", type=int, metavar="N", help="with --sim: the number of parallel processes (default: one per CPU)")
+    p.add_argument("--seeds", type=positive, metavar="N", help="with --sim: the number of seeds (default 1000)")
     p.add_argument("--ledger", action="store_true", help="with --sim: record the seeds for this commit in docs/ledger.json")
-    p.add_argument("--cluster", metavar="ADDRESS", help="run on the workers of the Dask scheduler at this address (see docs/guides/campaigns.md)")
-    p.add_argument("--shard", metavar="I/N", help="run only the I-th of N equal parts of the seeds; `ordeal merge` combines the results")
-    guided.add_corpus_option(p)
+    p.add_argument("--corpus", metavar="DIR", help=f"with --sim: {sweeps.CORPUS_HELP}")
+    runner.add_options(p)
     options.add_trial_options(p)
     return p
 
 
 def main(arguments, terminal) -> int:
-    if (arguments.jobs is not None and arguments.jobs < 1) or (arguments.first is not None and arguments.first < 0):
-        raise usage("--jobs must be at least 1, and --first must not be negative")
-    if arguments.trials < 1 or (arguments.hours is not None and not arguments.hours > 0):
-        raise usage("--trials must be at least 1, and --hours must be more than 0")
+    if (arguments.first or 0) < 0 or (arguments.hours is not None and not arguments.hours > 0):
+        raise usage("--first must not be negative, and --hours must be more than 0")
     reject_unused(arguments)
-    if arguments.sim:
-        from ordeal.simulation import soak
-
-        return soak.main(arguments, terminal)
-    return trials(arguments, terminal)
+    arguments.max_time = min(filter(None, (arguments.max_time, (arguments.hours or 0) * 3600)), default=None)
+    found = simulations(arguments, terminal) if arguments.sim else trials(arguments, terminal)
+    if arguments.json:
+        print(json.dumps(found))
+    return found["exit"]
 
 
 def reject_unused(arguments) -> None:
@@ -75,98 +67,54 @@ def reject_unused(arguments) -> None:
             raise usage(f"{option} applies only to trials on real processes", "with --sim each seed generates its own configuration; --time, --plan, --nodes and --set constrain it")
 
 
-def trials(arguments, terminal) -> int:
-    arguments.first = 1 if arguments.first is None else arguments.first
-    folder = runs.of_soak(arguments.name)
-    ledger, commit = folder / "ledger.jsonl", facts.versions().get("commit", "")
-    every = range(arguments.first, arguments.first + arguments.trials)
+def opened(arguments, terminal, file: str, fingerprint: str, words: list[str], every: range):
+    """Returns the campaign, and the seeds of this shard."""
     seeds = shards.of(arguments.shard, every)
+    own = ledger.Ledger(runs.of_soak(arguments.name) / file, fingerprint, (f"seed-{seed}" for seed in seeds))
+    shards.describe(own.file, own.commit, words, every, own.id)
+    return runner.Runner(own, arguments, terminal), seeds
+
+
+def trials(arguments, terminal) -> dict:
+    def job_of(seed: int) -> jobs.Job:
+        spec = options.resolve(argparse.Namespace(**vars(arguments) | {"seed": seed}))
+        spec.command = options.command_line(["run", *words], seed)
+        return jobs.trial_job(f"seed-{seed}", spec, jobs.drop_history)
+
     build.ensure(terminal)
-    resolved = dataclasses.asdict(options.resolve(arguments)) | dict.fromkeys(("seed", "command", "consented"))
-    campaign, earlier = resumption.resume(ledger, resumption.fingerprint([commit, resolved], build.TRIAL_TARGETS), seeds)
-    shards.describe(folder, ledger.name, commit, options.without(sys.argv[2:], *OWN_OPTIONS), every, campaign)
-    done = {row["seed"]: row for row in earlier}
-    began, rows = time.monotonic(), [done[seed] for seed in seeds if seed in done]
-    terminal.lines(f"{line_of(row)} (from the ledger)" for row in rows)
-    findings_so_far = {folder / Path(row["folder"]).name for row in Tail(ledger).read() if row["exit"] == VIOLATION and row.get("folder")}
-    specs = (spec_of(arguments, seed, folder, findings_so_far) for seed in seeds
-             if seed not in done and not (arguments.hours and time.monotonic() - began > arguments.hours * 3600))
-    for row in on_cluster(arguments.cluster, specs) if arguments.cluster else (one(spec, terminal) for spec in specs):
-        append(ledger, row | {"commit": commit, "campaign": campaign})
-        rows.append(row)
-        terminal.line(line_of(row))
-    return finish(arguments, terminal, sorted(rows, key=lambda row: row["seed"]), folder)
-
-
-def spec_of(arguments, seed: int, folder: Path, keep: set[Path]):
-    given = copy.copy(arguments)
-    given.seed, given.out = seed, None
-    spec = options.resolve(given)  # Bad usage is reported before an earlier trial is deleted.
-    spec.out = str(runs.vacate(folder / f"seed-{seed}", keep))
-    spec.command = options.command_line(["run", *options.without(sys.argv[2:], *OWN_OPTIONS)], seed)
-    return spec
-
-
-def on_cluster(address: str, specs):
-    def next_job():
-        spec = next(specs, None)
-        return spec and workers.trial_job(functools.partial(on_worker, spec.command, spec.out))
-
-    with workers.connect(address, 1) as pool:
-        for row, archive in pool.results(next_job):
-            workers.unpack(archive, Path(row["folder"]))
-            yield row
-
-
-def on_worker(command: str, destination: str, run: Path) -> dict:
-    return one(options.of_command(command, run), Terminal()) | {"folder": destination}
-
-
-def one(spec, terminal) -> dict:
-    began = time.monotonic()
-    row = {"seed": spec.seed, "started": time.strftime("%Y-%m-%dT%H:%M:%S"), "folder": spec.out}
-    trial = None
-    try:
-        trial = Trial(spec, terminal)
-        row["exit"] = trial.run()
-    except OrdealError as error:
-        if error.code != HARNESS:
-            raise
-        terminal.line(f"  {error.message}")
-        row |= {"exit": HARNESS, "error": error.message}
-    except OSError as error:
-        row |= {"exit": HARNESS, "error": runs.harness_error(error).message}
-    row["took_s"] = round(time.monotonic() - began, 1)
-    if trial:
-        live = trial.monitor.live
-        row |= {"faults": live.kinds, "ok": live.total("ok"), "info": live.total("info"), "fail": live.total("fail")}
-    if row["exit"] in (VIOLATION, UNKNOWN):
-        found = verdict.load(Path(spec.out))
-        row |= {"sentence": found["sentence"], "named": next((p["name"] for p in found["properties"] if p["status"] == "violated"), "")}
-    if row["exit"] == PASS and not spec.keep:
-        shutil.rmtree(Path(spec.out) / "history", ignore_errors=True)
-    return row
-
-
-def line_of(row: dict) -> str:
-    faults = row.get("faults") or {}
-    kinds = ", ".join(f"{n} {kind}" for kind, n in sorted(faults.items()))
-    words = [f"seed {row['seed']:<6} {WORDS.get(row['exit'], '?'):<14} {count(sum(faults.values()), 'fault')}" + (f" ({kinds})" if kinds else ""),
-             f"{row.get('ok', 0):,} ok", f"{row.get('info', 0):,} unknown", seconds(row.get("took_s", 0))]
-    return " · ".join(words)
-
-
-def finish(arguments, terminal, rows: list[dict], folder: Path) -> int:
-    codes = [row["exit"] for row in rows]
+    words, first = options.without(sys.argv[2:], *OWN_OPTIONS), 1 if arguments.first is None else arguments.first
+    runner.check_parallel(arguments, common := options.resolve(arguments))
+    campaign, seeds = opened(arguments, terminal, ledger.FILE, ledger.fingerprint_of_trials([common]), words, range(first, first + arguments.trials))
+    for row in campaign.run(map(job_of, seeds), len(seeds), trials=True):
+        counts = f"{row.get('ok', 0):,} ok · {row.get('info', 0):,} unknown · {seconds(row['took_s'])}{' (from the ledger)' * ('reused' in row)}"
+        terminal.line(f"seed {row['seed']:<6} {WORDS[row['exit']]:<14} {fault_words(row.get('faults', {}))} · {counts}")
+    rows = campaign.ledger.rows.values()
     faults = sum((Counter(row.get("faults")) for row in rows), Counter())
-    tally = {word: codes.count(code) for code, word in WORDS.items()}
-    if arguments.json:
-        print(json.dumps({"exit": worst(codes or [UNKNOWN]), "trials": len(rows), **tally, "faults": faults, "ledger": str(folder / "ledger.jsonl")}))
-    kinds = ", ".join(f"{n} {kind}" for kind, n in sorted(faults.items()))
-    terminal.line()
-    findings.show(terminal, findings.grouped(rows))
-    terminal.line(f"{count(len(rows), 'trial')}: {tally['passed']} passed, {tally['failed']} failed, {tally['unknown']} unknown, "
-                  f"{tally['harness failed']} harness failed · {count(sum(faults.values()), 'fault')} took effect ({kinds or 'none'})")
-    bad = next((row for row in rows if row["exit"] in (VIOLATION, HARNESS, UNKNOWN)), None)
-    terminal.line(f"next: open {paths.shown(Path(bad['folder']) / 'report.html')}" if bad else f"ledger: {paths.shown(folder / 'ledger.jsonl')}")
-    return worst(codes or [UNKNOWN])
+    terminal.line(f"\ntook effect: {fault_words(faults)}")
+    return findings.conclude(rows, "trial", campaign.directory, terminal) | {"trials": len(rows), "faults": faults, "ledger": str(campaign.ledger.file)}
+
+
+def fault_words(faults: dict) -> str:
+    return count(sum(faults.values()), "fault") + (f" ({', '.join(f'{n} {kind}' for kind, n in sorted(faults.items()))})" if faults else "")
+
+
+def simulations(arguments, terminal) -> dict:
+    if arguments.target not in (None, "ordeal"):
+        raise usage(f"--target {arguments.target}: only Ordeal's broker can be simulated", "leave out --sim")
+    if arguments.ledger and (arguments.mutate or arguments.corpus or arguments.shard):
+        raise usage("--ledger records only consecutive seeds of the correct broker", "leave out --mutate, --corpus and --shard")
+    words, commit = sweeps.arguments_of(arguments), arguments.ledger and recorded_seeds.refuse_unless_exact()
+    build.ensure(terminal, ("ordeal-sim",))
+    first = arguments.first or (recorded_seeds.next_seed(recorded_seeds.read(), commit, words) if commit else 1)
+    every = simulator.seed_range(first, arguments.seeds or 1000)
+    campaign, seeds = opened(arguments, terminal, "sim-ledger.jsonl", ledger.fingerprint(words, ["ordeal-sim"]), words, every)
+    sweep = sweeps.Sweep(campaign, Source(words), seeds, search.Strategy(futures=0.25 * bool(arguments.corpus)), arguments.corpus, SHRINK_S)
+    rows = sorted(sweep.run(len(seeds)), key=lambda row: row["seed"])
+    if commit and rows:
+        took_s = sum(row["took_s"] for row in rows) / (arguments.jobs or build.jobs())
+        recorded_seeds.write(recorded_seeds.add(recorded_seeds.read(), recorded_seeds.entry(commit, words, rows, sweep.marks, took_s, time.strftime("%Y-%m-%d"))))
+        terminal.line(f"recorded in {paths.shown(recorded_seeds.FILE)} and the table in {paths.shown(recorded_seeds.PAGE)}")
+    pairs.show(terminal, pairs.coverage(rows), False)
+    marks.show(terminal, sweep.marks, False)
+    coverage = {"worlds": len(rows), "marks": len(sweep.marks), "reached": len(+sweep.marks), "bad": [row["seed"] for row in rows if row["exit"] != PASS]}
+    return findings.conclude(rows, "simulation", campaign.directory, terminal) | coverage

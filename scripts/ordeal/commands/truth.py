@@ -1,18 +1,16 @@
 """`ordeal truth`: configurations that must lose acknowledged writes and configurations that must not, each in a trial of its own."""
 
+import functools
 import json
-import time
 from pathlib import Path
 
 from ordeal import paths, runs
+from ordeal.campaign import jobs, ledger, runner, shards
 from ordeal.cli import Parser
-from ordeal.errors import usage
-from ordeal.simulation import resumption
-from ordeal.tail import Tail, append
+from ordeal.errors import UNKNOWN, usage, worst
 from ordeal.terminal import seconds
 from ordeal.toolchain import build
 from ordeal.trial import options
-from ordeal.trial.trial import Trial
 from ordeal.validation import truth
 
 COLOURS = {truth.AGREES: "green", truth.DIFFERS: "red", truth.OPEN: "yellow"}
@@ -33,6 +31,7 @@ def parser() -> Parser:
     p.add_argument("--keep", action="store_true", help="keep the run directory of a trial that had the expected outcome")
     p.add_argument("--record", action="store_true", help="record the results in docs/truth.json and in the table of docs/evidence/ground-truth.md")
     p.add_argument("--json", action="store_true", help="print one JSON object per configuration")
+    runner.add_options(p)
     return p
 
 
@@ -40,33 +39,35 @@ def main(arguments, terminal) -> int:
     time_s = options.seconds_of(arguments.time)
     chosen = wanted(arguments.only)
     build.ensure(terminal)
-    base = paths.runs_dir() / "truth"
-    base.mkdir(parents=True, exist_ok=True)
-    ledger, rows = base / "ledger.jsonl", []
-    jobs = [(config, truth.new_row(config, target, arguments.seed, time_s)) for target in ([arguments.target] if arguments.target else truth.TARGETS) for config in chosen]
-    planned = {row["again"]: [row[key] for key in ("programs", "config", "expected")] for _, row in jobs}
-    campaign, earlier = resumption.resume(ledger, resumption.fingerprint(planned, ()), () if arguments.afresh else planned, "again")
-    done = {row["again"]: row for row in earlier if row["code"] != truth.OPEN}
-    findings = {base / Path(row["folder"]).name for row in Tail(ledger).read() if row.get("code") == truth.DIFFERS and row.get("folder")}
-    for config, row in jobs:
-        if not (known := done.get(row["again"])):
-            row = held(config, row, runs.vacate(base / f"{row['target']}-{row['name']}", findings), arguments.keep, terminal)
-            append(ledger, row | {"campaign": campaign})
-        rows.append(known or row)
-        terminal.line(line_of(rows[-1], terminal) + (" (from the ledger)" if known else ""))
-        if rows[-1]["code"] != truth.AGREES:
-            terminal.line(f"    {rows[-1]['why_not']}: {paths.shown(Path(rows[-1].get('folder', base)))}")
+    every = {f"{target}-{config.name}": truth.new_row(config, target, arguments.seed, time_s) for target in truth.TARGETS for config in chosen if arguments.target in (None, target)}
+    specs = {key: options.of_command(every[key]["again"]) for key in shards.of(arguments.shard, list(every))}
+    own = ledger.Ledger(paths.runs_dir() / "truth" / ledger.FILE, ledger.fingerprint_of_trials(specs.values(), arguments.seed), () if arguments.afresh else specs)
+
+    def refine(row: dict) -> None:
+        row |= truth.failed(every[row["job"]], row["error"]) if "error" in row else {}
+        row |= {"repeat": True} if row["code"] == truth.OPEN else {}
+        if row["code"] == truth.AGREES and not arguments.keep:
+            runs.discard(Path(row["folder"]))
+
+    trials = (jobs.trial_job(key, spec, functools.partial(measure, every[key])) for key, spec in specs.items())
+    for row in runner.Runner(own, arguments, terminal).run(trials, len(specs), trials=True, refine=refine):
+        terminal.line(line_of(row, terminal) + " (from the ledger)" * ("reused" in row))
+        if row["code"] != truth.AGREES:
+            terminal.line(f"    {row['why_not']}: {paths.shown(Path(row['folder']))}")
         if arguments.json:
-            print(json.dumps(rows[-1]), flush=True)
+            print(json.dumps(row), flush=True)
+    rows = [own.rows[key] for key in specs if key in own.rows]
+    results = [{"item": row["job"], "exit": truth.outcome([row]), "sentence": row["why_not"], "folder": row["folder"]} for row in rows]
+    shards.conclude(own, runner.identity_of(arguments), list(every), results)
     if arguments.record:
         from ordeal.reports import truth as pages
 
         pages.record(RECORD, rows)
         terminal.line(f"recorded: {paths.shown(RECORD)}, {paths.shown(RECORD.parent / pages.PAGE)}")
     codes = [row["code"] for row in rows]
-    terminal.line(" · ".join([f"{codes.count(truth.AGREES)} of {len(rows)} as expected",
+    terminal.line(" · ".join([f"{codes.count(truth.AGREES)} of {len(specs)} as expected",
                               *(f"{codes.count(code)} {code}" for code in (truth.DIFFERS, truth.OPEN) if code in codes)]))
-    return truth.outcome(rows)
+    return worst([truth.outcome(rows), *[UNKNOWN] * (len(specs) - len(rows))])
 
 
 def wanted(names: list[str]) -> list[truth.Config]:
@@ -77,20 +78,8 @@ def wanted(names: list[str]) -> list[truth.Config]:
     return [c for c in truth.CONFIGS if not names or c.name in names]
 
 
-def held(config: truth.Config, row: dict, folder: Path, keep: bool, terminal) -> dict:
-    """One trial. Its folder stays unless it ended as it had to."""
-    began, spec = time.monotonic(), options.of_command(row["again"], folder)
-
-    def tried() -> dict:
-        Trial(spec, terminal).run()
-        return truth.measured(row, folder)
-
-    found, why = runs.attempt(tried)
-    row = truth.failed(row, why) | {"folder": str(folder)} if why else found
-    row["took_s"] = round(time.monotonic() - began, 1)
-    if row["code"] == truth.AGREES and not keep:
-        runs.discard(folder)
-    return row
+def measure(row: dict, trial) -> dict:
+    return truth.measured(row, trial.folder)
 
 
 def line_of(row: dict, terminal) -> str:

@@ -2,22 +2,22 @@
 
 import argparse
 import contextlib
+import copy
 import json
-import math
 import shlex
 import sys
-import time
 from collections.abc import Iterator
 from functools import cached_property
-from pathlib import Path
 from typing import Any
 
-from ordeal import facts, paths, runs, targets, workers
-from ordeal.arguments import seconds_of
+from ordeal import facts, paths, targets
+from ordeal.campaign import ledger, runner
+from ordeal.campaign.jobs import Job
 from ordeal.cli import Parser
 from ordeal.compare import document, sides
-from ordeal.compare.comparison import UNTESTABLE, Comparison, alternate
+from ordeal.compare.comparison import UNTESTABLE, Comparison
 from ordeal.compare.series import Series
+from ordeal.config.spec import Spec
 from ordeal.errors import HARNESS, INTERRUPTED, OrdealError, usage
 from ordeal.terminal import Terminal
 from ordeal.toolchain import build
@@ -28,7 +28,6 @@ TRIALS_MAX = 1000
 
 def add_options(p: argparse.ArgumentParser) -> None:
     p.add_argument("--trials", type=int, default=100, metavar="N", help="the most trials per side (default 100)")
-    p.add_argument("--budget", metavar="T", help="start no further pair of trials after this time, such as 30m (default: no limit)")
     p.add_argument(
         "--resolution",
         type=float,
@@ -39,6 +38,7 @@ def add_options(p: argparse.ArgumentParser) -> None:
     p.add_argument(
         "--property", action="append", default=[], metavar="NAME", help="count only violations of this property; can be repeated"
     )
+    runner.add_options(p, "--budget", shards=False)
     options.add_run_options(p)
 
 
@@ -54,23 +54,23 @@ def failures_as_untestable() -> Iterator[None]:
 
 
 class Campaign:
-    def __init__(self, name: str, arguments: argparse.Namespace, terminal: Terminal):
+    def __init__(self, name: str, every: list[str], arguments: argparse.Namespace, terminal: Terminal):
         if not 1 <= arguments.trials <= TRIALS_MAX:
             raise usage(f"--trials must be 1 to {TRIALS_MAX}")
         if not 0 < arguments.resolution < 100:
             raise usage("--resolution must be above 0 and below 100")
-        self._name, self._arguments, self._terminal = name, arguments, terminal
-        self._deadline = time.monotonic() + (seconds_of(arguments.budget, "--budget") if arguments.budget else math.inf)
-        self._first_seed = int(time.time()) * 1000 if arguments.seed is None else arguments.seed
-        self._parser = Parser(name, "", "")
+        self._arguments, self._terminal, self._parser = arguments, terminal, Parser(name, "", "")
         options.add_run_options(self._parser)
         build.ensure(terminal)
+        self._sides = {side: self._resolve(side) for side in every}
+        fingerprint = ledger.fingerprint_of_trials((spec for _, spec in self._sides.values()), runner.identity_of(arguments))
+        for side in (every[0], every[-1]):
+            self.make_ready(side)
+        own = ledger.OwnLedger(name, arguments.out, fingerprint)
+        self.runner, self.directory = runner.Runner(own, arguments, terminal), own.file.parent
+        self._first_seed = own.new_seed if arguments.seed is None else arguments.seed
 
-    @cached_property
-    def directory(self) -> Path:
-        return runs.create(self._name, self._arguments.out)
-
-    def series(self, side: str, label: str) -> Series:
+    def _resolve(self, side: str) -> tuple[str, Spec]:
         words = [*self._common_options(), *sides.options_of(side)]
         given = self._parser.parse_args(words)
         spec = options.resolve(given)
@@ -79,38 +79,49 @@ class Campaign:
             spec = options.resolve(self._parser.parse_args(words))
         if spec.app and not spec.app["promise"]:
             raise usage("applications can be compared only against a stated guarantee", "add --promise, such as --promise at-least-once")
-        target = targets.find(spec.target)(spec)
-        target.make_ready(self._terminal)  # an unusable side is reported before any trial runs
-        target.close()
-        command = shlex.join([paths.COMMAND, "run", *words])
-        return Series(side, command, lambda seed: self.directory / f"{label}-{seed}", self._arguments.property, self._terminal)
+        runner.check_parallel(self._arguments, spec)
+        return shlex.join([paths.COMMAND, "run", *words]), spec
+
+    def make_ready(self, side: str) -> None:
+        """An unusable side is reported before any of its trials runs."""
+        spec = copy.deepcopy(self._sides[side][1])
+        with contextlib.closing(targets.find(spec.target)(spec)) as target:
+            target.make_ready(self._terminal)
+
+    def series(self, side: str, label: str) -> Series:
+        return Series(side, label, self._sides[side][0], self._arguments.property, self.runner.ledger)
 
     def seeds(self, *sides: Series) -> Iterator[int]:
-        """Once the budget is spent, only seeds that all these sides have already run follow the first."""
-        for seed in range(self._first_seed, self._first_seed + self._arguments.trials):
-            if seed > self._first_seed and time.monotonic() > self._deadline and not all(side.has_run(seed) for side in sides):
-                return
-            yield seed
+        """Runs the sides, and yields the seeds that all have finished. The statistics require that these stay in order."""
+        every = range(self._first_seed, self._first_seed + self._arguments.trials)
 
-    def compare(self, a: Series, b: Series, cluster: workers.Workers | None = None) -> Comparison:
+        def jobs() -> Iterator[Job]:
+            """The order alternates, so that no side always inherits the state of the machine from another."""
+            for number, seed in enumerate(every):
+                if number and not all(side.has_run(seed) for side in sides) and self.runner.is_over():
+                    return
+                for side in sides[:: -1 if number % 2 else 1]:
+                    self._terminal.lines([] if side.has_run(seed) else [f"\n{side.title}, seed {seed}:"])
+                    yield side.job(seed)
+
+        due = every.start
+        for _ in self.runner.run(jobs(), trials=True, timed=False):
+            while all(side.has_run(due) for side in sides):
+                yield due
+                due += 1
+
+    def compare(self, a: Series, b: Series) -> Comparison:
         from ordeal.reports.compare import write_all  # --help must work before Jinja is installed
 
         comparison = Comparison(self._arguments.resolution / 100)
-        for pair in alternate(a, b, self._started_ahead(a, b, cluster) if cluster else self.seeds(a, b)):
-            comparison.pairs.append(pair)
+        for seed in self.seeds(a, b):
+            comparison.pairs.append((a(seed), b(seed)))
             interim = self.describe(comparison, a, b)
             self._terminal.phase("compare", interim["sentence"])
             write_all(self.directory, interim | {"exit": INTERRUPTED, "sentence": f"unfinished: {interim['sentence']}"})
             if comparison.finished:
                 break
         return comparison
-
-    def _started_ahead(self, a: Series, b: Series, cluster: workers.Workers) -> Iterator[int]:
-        for seed in self.seeds(a, b):
-            for ahead in range(seed, min(seed + (cluster.slots() + 1) // 2, self._first_seed + self._arguments.trials)):
-                for side in (a, b) if ahead % 2 else (b, a):
-                    side.start(ahead, cluster)
-            yield seed
 
     def describe(self, comparison: Comparison, a: Series, b: Series) -> dict[str, Any]:
         return document.describe(comparison, a, b) | self._facts

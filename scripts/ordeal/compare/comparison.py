@@ -1,10 +1,10 @@
 """Decides from pairs of trials whether two sides differ, and when enough trials have run."""
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable
 from dataclasses import dataclass, field
 
+from ordeal.campaign.availability import Impact
 from ordeal.compare import sequential
-from ordeal.compare.availability import Impact
 from ordeal.errors import PASS, VIOLATION
 
 UNTESTABLE = 125  # `git bisect run` skips a commit with this exit code
@@ -114,9 +114,3 @@ class Comparison:
         if any(b.violated for _, b in self.pairs):
             return VIOLATION
         return UNTESTABLE if self.result == "unknown" or any(b.undecided for _, b in self.pairs) else PASS
-
-
-def alternate(a: Side, b: Side, seeds: Iterable[int]) -> Iterator[Pair]:
-    """Each side goes first in every other pair, so that neither always inherits the state of the machine from the other."""
-    for number, seed in enumerate(seeds):
-        yield (b(seed), a(seed))[::-1] if number % 2 else (a(seed), b(seed))

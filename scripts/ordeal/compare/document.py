@@ -5,7 +5,8 @@ import math
 from collections import Counter
 from typing import Any
 
-from ordeal.compare import availability, sequential
+from ordeal.campaign import availability
+from ordeal.compare import sequential
 from ordeal.compare.comparison import ANY, Comparison, Finding, Outcome, why_excluded
 from ordeal.compare.series import Series
 from ordeal.terminal import count

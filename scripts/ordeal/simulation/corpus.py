@@ -5,8 +5,9 @@ import random
 import re
 from pathlib import Path
 
+from ordeal.campaign.documents import Row
 from ordeal.errors import usage
-from ordeal.simulation.jobs import Result, Source
+from ordeal.simulation.jobs import Source
 
 OWN_FILE = re.compile(r"rare-[0-9a-f]{16}\.yaml")
 
@@ -29,12 +30,10 @@ class Corpus:
         """A short search has no time for all of them, so their order varies."""
         return random.Random(seed).sample(list(self._files), len(self._files))
 
-    def observe(self, result: Result) -> None:
-        if result.source.origin != "corpus":
-            return
-        result.row["file"] = str(self._files[result.source.scenario])
-        if result.row["exit"] == 0:
-            self._passed.add(result.source.scenario)
+    def observe(self, source: Source, row: Row) -> None:
+        row["file"] = str(self._files[source.scenario])
+        if row["exit"] == 0:
+            self._passed.add(source.scenario)
 
     def save(self, sources: list[Source]) -> int:
         """Replaces the scenarios that have passed by these. Returns the number of files."""

@@ -1,93 +1,92 @@
-"""The units of work of a search. They run on any worker, so they exchange scenarios as text and leave no files."""
+"""One simulation as a unit of work. It runs on any worker, so it carries its scenario or plan."""
 
-import base64
+import contextlib
+import dataclasses
+import hashlib
 import itertools
 import json
+import os
 import subprocess
 import tempfile
-from dataclasses import dataclass, field
+from collections.abc import Iterator, Sequence
 from pathlib import Path
-from typing import Any
 
+from ordeal.campaign.documents import Row
+from ordeal.campaign.jobs import Job, Site
 from ordeal.errors import HARNESS, USAGE, OrdealError
 from ordeal.simulation import simulator
 
 
-@dataclass(frozen=True)
+@dataclasses.dataclass(frozen=True)
 class Source:
-    """What defines a simulation: a seed with the options of the command, or a scenario."""
+    """What defines a simulation: a seed with the options of the command, or a scenario with its mutations."""
 
-    options: tuple[str, ...]  # for a scenario, only the mutations
-    seed: int = 0
+    options: Sequence[str]
+    seed: int | None = None
     scenario: str = ""
     origin: str = "seed"  # or future, or corpus
+    flags: Sequence[str] = ()  # those that do not change the simulation
+    limit_s: float = simulator.WORLD_LIMIT_S
+    command: Sequence[str] = ()  # of another build of the simulator
+    files: dict[str, bytes] = dataclasses.field(default_factory=dict)  # that the options name
 
-    def arguments(self, scratch: str) -> list[str]:
-        if not self.scenario:
-            return ["--seed", str(self.seed), *self.options]
-        Path(scratch, "scenario.yaml").write_text(self.scenario, encoding="utf-8")
-        return ["--scenario", f"{scratch}/scenario.yaml", *self.options]
+    def with_files(self) -> "Source":
+        named = (name for flag, name in itertools.pairwise(self.options) if flag in ("--plan", "--scenario") and os.path.isfile(name))
+        return dataclasses.replace(self, files={name: Path(name).read_bytes() for name in named})
+
+    def with_scenario(self, text: str, origin: str) -> "Source":
+        mutations = [word for pair in itertools.pairwise(self.options) if pair[0] == "--mutate" for word in pair]
+        return dataclasses.replace(self, options=mutations, seed=None, scenario=text, origin=origin, files={})
+
+    def job(self) -> Job:
+        name = hashlib.sha256(self.scenario.encode()).hexdigest()[:16] if self.scenario else self.seed
+        return Job(f"{self.origin}-{name}", self.seed or 0, self.simulate)
+
+    @contextlib.contextmanager
+    def _arguments(self) -> Iterator[tuple[list[str], Path]]:
+        """Also yields the path for an output file."""
+        with tempfile.TemporaryDirectory(prefix="ordeal-sim-") as scratch:
+            words = [*(["--seed", str(self.seed)] if self.seed is not None else []), *self.options]
+            for name, content in self.files.items():
+                if not os.path.isfile(name) or Path(name).read_bytes() != content:
+                    (copy := Path(scratch, Path(name).name)).write_bytes(content)
+                    words[words.index(name)] = str(copy)
+            if self.scenario:
+                Path(scratch, "scenario.yaml").write_text(self.scenario, encoding="utf-8")
+                words[:0] = ["--scenario", f"{scratch}/scenario.yaml"]
+            yield words, Path(scratch, ".output")
 
     def as_scenario(self) -> str:
         if self.scenario:
             return self.scenario
-        done = subprocess.run([simulator.program(), "--show-world", *self.arguments("")], capture_output=True, encoding="utf-8")
+        with self._arguments() as (words, _):
+            done = simulator.run(["--show-world", *words], command=self.command)
         if done.returncode != 0:
             raise OrdealError(f"the scenario of seed {self.seed} cannot be generated", detail=done.stderr)
         return done.stdout
 
+    def simulate(self, site: Site | None = None) -> Row:
+        """A simulation that does not pass is stored at the site."""
+        with self._arguments() as (words, marks):
+            words += ["--marks", str(marks), *self.flags, *(["--out", str(site.out)] if site else [])]
+            try:
+                row = simulator.world(words, self.limit_s, self.command)
+            except OrdealError as error:
+                if error.code == USAGE and not self.scenario:
+                    raise
+                row = {"exit": HARNESS, "sentence": error.message, "said": error.detail, "violations": []}
+                if site and self.scenario:  # there is no seed to repeat it with
+                    row["folder"] = tempfile.mkdtemp(prefix=f"{self.origin}-", dir=site.out)
+                    Path(row["folder"], "scenario.yaml").write_text(self.scenario, encoding="utf-8")
+            if row["exit"] == HARNESS and row.get("outcome") != "harness":  # a second run may have differed
+                row |= {"outcome": "harness", "sentence": row["said"].partition("\n")[0] if "digest" in row else row["sentence"]}
+            return row | {"origin": self.origin, "marks": json.loads(marks.read_text()) if marks.is_file() else {}}
 
-@dataclass
-class Result:
-    source: Source
-    row: dict[str, Any]
-    marks: dict[str, int] = field(default_factory=dict)
-    # Sets of coverage points, with one bit each.
-    reached: int = 0
-    under_faults: int = 0  # while the plan was running, so that faults can be aimed at them
+    def futures(self, aim: Sequence[str], first: int, count: int, _: Site | None = None) -> Row:
+        with self.with_scenario(self.as_scenario(), "")._arguments() as (words, _output):
+            return {"futures": simulator.ask(*words, *aim, "--first", str(first), "--seeds", str(count), command=self.command)}
 
-
-@dataclass
-class Futures:
-    scenarios: list[str]
-    cpu_s: float
-
-
-def mutations_in(options: list[str]) -> tuple[str, ...]:
-    return tuple(word for flag, name in itertools.pairwise(options) if flag == "--mutate" for word in (flag, name))
-
-
-def simulate(source: Source, with_points: bool, limit_s: float, *more: str) -> Result:
-    with tempfile.TemporaryDirectory(prefix="ordeal-sim-") as scratch:
-        marks = Path(scratch, "marks.json")
-        try:
-            row = simulator.world([*source.arguments(scratch), "--marks", str(marks), *["--points"] * with_points, *more], limit_s)
-        except OrdealError as error:
-            if error.code == USAGE and source.origin == "seed":
-                raise
-            row = {"seed": source.seed, "outcome": "harness", "exit": HARNESS, "sentence": error.message, "said": error.detail}
-        phases = [int.from_bytes(base64.b64decode(text), "little") for text in row.pop("points", ())]
-        result = Result(source, row | {"origin": source.origin}, json.loads(marks.read_text()) if marks.is_file() else {})
-    for points in phases:
-        result.reached |= points
-    result.under_faults = phases[1] if len(phases) > 2 else 0
-    return result
-
-
-def futures_of(past: Result, points: list[int], first: int, count: int) -> Futures:
-    """Finding the moments takes about as long as the past itself."""
-    with tempfile.TemporaryDirectory(prefix="ordeal-sim-") as scratch:
-        source = Source(mutations_in(list(past.source.options)), scenario=past.source.as_scenario())
-        follow = (word for point in points for word in ("--follow", str(point)))
-        scenarios = simulator.ask(*source.arguments(scratch), *follow, "--first", str(first), "--seeds", str(count))
-    return Futures(scenarios, past.row["cpu_ms"] / 1000)
-
-
-def shrunk(source: Source, budget_s: float) -> str:
-    """Returns the smallest scenario found that fails in the same way, or an empty string if it does not fail."""
-    with tempfile.TemporaryDirectory(prefix="ordeal-shrink-") as scratch:
-        given, small = Path(scratch, "given.yaml"), Path(scratch, "small.yaml")
-        given.write_text(source.as_scenario(), encoding="utf-8")
-        options = ["--shrink", str(given), "--out", str(small), "--budget", f"{budget_s:g}s", *mutations_in(list(source.options))]
-        subprocess.run([simulator.program(), *options], capture_output=True)
-        return small.read_text(encoding="utf-8") if small.is_file() else ""
+    def shrink(self, given: Path, small: Path, budget_s: float) -> subprocess.CompletedProcess[str]:
+        """The exit code is 0 if it has written a scenario that fails in the same way."""
+        words = ["--shrink", str(given), "--out", str(small), "--budget", f"{budget_s:g}s", *self.with_scenario("", "").options]
+        return simulator.run([*words, "--json"], 2 * budget_s + self.limit_s)

@@ -11,8 +11,12 @@ def by_component(counts: dict) -> dict[str, list[tuple[str, int]]]:
     return groups
 
 
-def show(terminal: Terminal, counts: dict) -> None:
+def show(terminal: Terminal, counts: dict, in_detail: bool) -> None:
     """Reached marks with their counts, then what no world came to: that is where the next bug hides."""
+    if counts:
+        terminal.line(f"marks: {sum(map(bool, counts.values()))} of {len(counts)} rare branches reached")
+    if not (counts and in_detail):
+        return
     for component, rows in by_component(counts).items():
         reached = [f"{name.split('.', 1)[-1]} {many:,}" for name, many in rows if many]
         if reached:

@@ -1,19 +1,26 @@
-"""Runs a sweep of seeds with progress, and formats the result of each simulated run."""
+"""Runs a campaign of simulations for `ordeal sim` and `ordeal soak --sim`, and formats the result of each."""
 
 import argparse
-import json
+import dataclasses
 import shlex
 import time
-from collections.abc import Callable
+from collections import Counter
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 from ordeal import paths, runs
-from ordeal.errors import HARNESS, OUTCOME_WORDS, PASS
-from ordeal.simulation import simulator
-from ordeal.terminal import Terminal, count, seconds
+from ordeal.campaign import findings
+from ordeal.campaign.documents import Row
+from ordeal.campaign.runner import Runner
+from ordeal.errors import HARNESS, OUTCOME_WORDS, PASS, VIOLATION
+from ordeal.simulation.corpus import Corpus
+from ordeal.simulation.jobs import Source
+from ordeal.simulation.search import Search, Strategy
+from ordeal.terminal import count
 
 VIOLATIONS_SHOWN = 3  # per simulated run
-MOST_STORED = 50  # failing runs stored per sweep; any other can be replayed from its seed
+MOST_STORED = 50  # failing runs, and after them the first of each new finding; any other can be replayed from its seed
+CORPUS_HELP = "continue from the scenarios in this directory, and save those that reach rare code there"
 
 
 def arguments_of(arguments: argparse.Namespace) -> list[str]:
@@ -28,47 +35,52 @@ def arguments_of(arguments: argparse.Namespace) -> list[str]:
     return options
 
 
-def run(
-    sweep: simulator.Sweep,
-    terminal: Terminal,
-    as_json: bool = False,
-    until_fail: bool = False,
-    most: int = MOST_STORED,
-    on_row: Callable[[dict], None] = lambda row: None,
-) -> list[dict]:
-    """Runs the sweep. Simulations that do not pass are printed as they finish, and the first `most` stay stored."""
-    rows: list[dict] = []
-    began, total, stored = time.monotonic(), len(sweep.seeds), 0
+class Sweep:
+    def __init__(
+        self, runner: Runner, template: Source, seeds: Iterable[int | None], strategy: Strategy, corpus: str | None, shrink_s: float = 0
+    ):
+        self._runner, self._shrink_s, self._corpus = runner, shrink_s, Corpus(Path(corpus)) if corpus else None
+        flags = [*template.flags, *["--points"] * bool(corpus or strategy.futures)]
+        scenarios = self._corpus.scenarios(time.time_ns()) if self._corpus else ()
+        self.search = Search(dataclasses.replace(template.with_files(), flags=flags), seeds, strategy, scenarios)
+        earlier = runner.ledger.rows.values()
+        self.marks = Counter(name for row in earlier for name in row["new_marks"])
+        self._met = Counter(findings.name_of(row) for row in earlier if row["exit"] != PASS)
 
-    def show() -> None:
-        took = time.monotonic() - began
-        if not rows:
-            terminal.live("sim", f"0/{total:,} simulations")
+    def run(self, total: int = 0) -> Iterator[Row]:
+        """Yields each outcome once, and first those of the ledger."""
+        for row in list(self._runner.ledger.rows.values()):
+            self.search.learn(row)
+            yield row
+        try:
+            yield from (
+                row for row in self._runner.run(self.search.jobs(), total, refine=self._refine) if row["job"] and "reused" not in row
+            )
+        finally:
+            if self._corpus:
+                self._runner.terminal.line(f"corpus: {count(self._corpus.save(self.search.worth_saving()), 'scenario')}")
+
+    def _refine(self, row: Row) -> None:
+        source, template, terminal = self.search.learn(row), self.search.template, self._runner.terminal
+        if not row["job"]:
             return
-        bad = sum(row["exit"] != PASS for row in rows)
-        passed = f"{len(rows) - bad:,} passed" + (f", {bad} did not" if bad else "")
-        left = f" · {seconds((total - len(rows)) * took / len(rows))} left" if len(rows) < total else ""
-        progress = f"{len(rows):,}/{total:,} simulations · {passed} · {len(rows) / took:.2f} seeds/s{left}"
-        terminal.live("sim", progress, lines_of(rows[-1])[0].strip())
-
-    found = sweep.run(show)
-    for row in found:
-        rows.append(row)
-        if row.get("folder"):
-            stored += 1
-            if stored > most:
+        if self._corpus and source and source.origin == "corpus":
+            self._corpus.observe(source, row)
+        row["new_marks"] = sorted(name for name, many in row["marks"].items() if many and not self.marks[name])
+        self.marks.update(row.pop("marks"))
+        if row["exit"] != PASS:
+            self._met[name := findings.name_of(row)] += 1
+            run, is_new = Path(row.get("folder", "")), self._met[name] == 1
+            if is_new or self._met.total() <= MOST_STORED:
+                terminal.lines([*lines_of(row), *([f"    from: {paths.shown(Path(row['file']))}"] if "file" in row else [])])
+            elif "folder" in row and "--keep" not in template.flags:
                 runs.discard(Path(row.pop("folder")))
-        on_row(row)
-        if as_json:
-            print(json.dumps(row), flush=True)
-        elif row["exit"] != PASS:
-            terminal.lines(lines_of(row))
-        show()
-        if until_fail and row["exit"] != PASS:
-            break
-    found.close()
-    terminal.clear()
-    return sorted(rows, key=lambda row: row["seed"])
+            if is_new and self._shrink_s and row["exit"] == VIOLATION and "folder" in row:
+                terminal.live("shrink", name)
+                done, error = runs.attempt(lambda: template.shrink(run / "scenario.yaml", run / "shrunk.yaml", self._shrink_s))
+                row |= {"shrunk": str(run / "shrunk.yaml")} if done and done.returncode == 0 else {}
+                terminal.lines([f"    not shrunk: {error}"] * bool(error))
+        row |= {"found_after_cpu_s": self.search.cpu_s, "words": template.options, "again": replay_command(row, list(template.options))}
 
 
 def replay_command(row: dict, options: list[str]) -> str:

@@ -280,12 +280,12 @@ def _usual_workload(arguments, workload: dict) -> str:
     return "log" if plain else DEFAULTS["workload"]
 
 
-def of_command(command: str, out: Path) -> Spec:
-    """The spec of `./ordeal run ...`, with a folder of its own; a campaign shows the command to whoever wants that trial alone."""
+def of_command(command: str, out: Path | None = None) -> Spec:
+    """The spec of `./ordeal run ...`; a campaign shows the command to whoever wants that trial alone."""
     parser = argparse.ArgumentParser()
     add_run_options(parser)
-    spec = resolve(parser.parse_args([*shlex.split(command)[2:], "--out", str(out)]))
-    spec.command = command
+    spec = resolve(parser.parse_args(shlex.split(command)[2:]))
+    spec.command, spec.out = command, out and str(out)
     return spec
 
 

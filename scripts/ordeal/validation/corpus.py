@@ -4,23 +4,20 @@ A bug is caught when its script passes without it, and with it on the mutated br
 says must break. Anything less is MISSED, whatever the reason.
 """
 
-import hashlib
-import json
+import functools
 import statistics
-import subprocess
-import tempfile
-import threading
-import time
-from pathlib import Path
 
-from ordeal import facts, paths
+from ordeal import paths
+from ordeal.campaign.jobs import Job
 from ordeal.errors import HARNESS, PASS, UNKNOWN, USAGE, VIOLATION, OrdealError
 from ordeal.simulation import simulator
+from ordeal.simulation.jobs import Source
+from ordeal.simulation.search import Strategy
+from ordeal.validation import detection
 
 CAUGHT, MISSED, NEEDS, NOT = "caught", "MISSED", "needs feature", "not applicable"
 SEARCHES = 3
 SEARCH_STRIDE = 1_000_000  # the searches of a bug draw from ranges of seeds that do not overlap
-SLOWEST = 10  # times its cap may a search take on a busy machine
 SCRIPTS = paths.ROOT / "faults" / "scenario" / "corpus"
 
 
@@ -39,11 +36,20 @@ def bugs() -> list[dict]:
     return sorted(rows, key=lambda row: order(row["id"]))
 
 
-def play(bug: dict, folder: Path) -> dict:
+def script_job(bug: dict) -> Job:
+    return Job(bug["id"], 0, functools.partial(_with_exit, bug))
+
+
+def _with_exit(bug: dict, site) -> dict:
+    row = play(bug, site.out)
+    return row | {"exit": outcome([row])}
+
+
+def play(bug: dict, folder) -> dict:
     """The bug's row, filled in from its script; absent bugs stay as they are."""
     if bug.get("code"):
         return bug
-    row = dict(bug, ran=0, caught=False, property=expected(bug))
+    row = dict(bug, ran=0, caught=False, property=str(_script(bug).get("property") or bug["property"]))
     stored = folder / f"{row['id']}-{row['name']}"
     try:
         off = simulator.world(["--scenario", row["name"]])
@@ -64,16 +70,14 @@ def play(bug: dict, folder: Path) -> dict:
     return row
 
 
-def expected(bug: dict) -> str:
-    """What must be named: what its script says, else what the registry says."""
+def _script(bug: dict) -> dict:
     import yaml
 
     path = SCRIPTS / f"{bug['name']}.yaml"
     try:
-        own = (yaml.safe_load(path.read_text()) or {}).get("property") if path.is_file() else None
+        return (path.is_file() and yaml.safe_load(path.read_text())) or {}
     except yaml.YAMLError:
-        own = None  # the simulator says what is wrong with the file
-    return str(own or bug["property"])
+        return {}  # the simulator says what is wrong with the file
 
 
 def _told(row: dict) -> dict:
@@ -96,124 +100,28 @@ def again(row: dict) -> str:
     return f"{paths.COMMAND} sim --scenario {row['name']} --mutate {row['name']}"
 
 
-class Search:
-    """Looks for bugs by seed, without their scripts, and remembers what it did in a file: going on skips what is done.
-
-    The searching itself is `ordeal-sim --search`. It says each world before playing it; when it dies in one, the next
-    process goes on behind that seed with the processor time that is left.
-    """
-
-    def __init__(self, path: Path, cap_s: float, words: list[str]):
-        self.path, self.cap_s, self.words, self.key = path, cap_s, words, code_key()
-        self.lock, self.stopped, self.children = threading.Lock(), False, set()
-        self.done = json.loads(path.read_text()) if path.is_file() else {}
-
-    def results(self, name: str) -> list[dict]:
-        return [found for turn in range(SEARCHES) if (found := self.done.get(self._slot(name, turn)))]
-
-    def todo(self, names: list[str]) -> list[tuple[str, int]]:
-        """First searches of every bug before second ones, so that an interrupted campaign has something of each. A finished campaign starts again."""
-        wanted = {self._slot(name, turn): (name, turn) for turn in range(SEARCHES) for name in names}
-        if wanted.keys() <= self.done.keys():
-            self.done = {slot: result for slot, result in self.done.items() if slot not in wanted}
-        return [search for slot, search in wanted.items() if slot not in self.done]
-
-    def _slot(self, name: str, turn: int) -> str:
-        return " ".join([self.key, name, str(turn + 1), f"{self.cap_s:g}s", *self.words])
-
-    def stop(self) -> None:
-        """Ends the searches that are under way; nothing is remembered of them."""
-        with self.lock:
-            self.stopped = True
-            for child in self.children:
-                child.kill()
-
-    def run(self, name: str, turn: int, on_world) -> dict | None:
-        """One search; None when it was stopped half-way, and then nothing is remembered."""
-        first, left_s = 1 + turn * SEARCH_STRIDE, self.cap_s
-        sums = {"seeds": 0, "variants": 0, "exercised": 0, "crashed": 0, "cpu_s": 0.0}
-        end, began = {"found": False}, time.monotonic()
-        while left_s > 0 and time.monotonic() - began < SLOWEST * self.cap_s:
-            last, code, said = self._process(name, first, left_s, lambda row: on_world(name, turn, sums, row))
-            if self.stopped:
-                return None
-            for key in ("seeds", "variants", "exercised", "cpu_s"):
-                sums[key] += last.get(key, 0)
-            if "found" in last:
-                end = last
-                break
-            if "searching" not in last:
-                raise OrdealError(f"the simulator exited with code {code} before its first simulation", f"ordeal-sim --search {name}", HARNESS, said)
-            sums["crashed"] += 1
-            first, left_s = int(last["seed"]) + 1 if not last["variant"] else first + int(last["seeds"]), self.cap_s - sums["cpu_s"]
-        named = [end["named"]] if end["found"] else []
-        result = sums | {"found": end["found"], "seed": end.get("seed"), "variant": end.get("variant") or None, "named": named, "cpu_s": round(sums["cpu_s"], 1)}
-        with self.lock:
-            self.done[self._slot(name, turn)] = result
-            fresh = self.path.with_suffix(".tmp")
-            fresh.write_text(json.dumps(self.done, indent=1) + "\n")
-            fresh.replace(self.path)
-        return result
-
-    def _process(self, name: str, first: int, left_s: float, on_world) -> tuple[dict, int, str]:
-        """One process: the last row that it printed (its result, or the world it died in), its code, what it said."""
-        command = [simulator.program(), "--search", name, "--first", str(first), "--budget", f"{max(1, round(left_s * 1000))}ms", *self.words, "--json"]
-        with tempfile.TemporaryFile("w+") as said:
-            with self.lock:
-                if self.stopped:
-                    return {}, 0, ""
-                child = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=said, text=True, errors="replace")
-                self.children.add(child)
-            last: dict = {}
-            silence = threading.Timer(simulator.WORLD_LIMIT_S, child.kill)
-            try:
-                silence.start()
-                for line in child.stdout:
-                    silence.cancel()  # a world that is silent for longer is taken for hung
-                    silence = threading.Timer(simulator.WORLD_LIMIT_S, child.kill)
-                    silence.start()
-                    if line.startswith("{") and line.endswith("}\n"):
-                        last = json.loads(line)
-                        if "searching" in last:
-                            on_world(last)
-                code = child.wait()
-            finally:
-                silence.cancel()
-                with self.lock:
-                    self.children.discard(child)
-                    child.kill()
-            said.seek(0)
-            text = said.read()
-        if code == USAGE:
-            raise OrdealError((text.strip().splitlines() or ["the simulator rejected its options"])[0], "./ordeal corpus --help", USAGE)
-        if code == HARNESS and not self.stopped:
-            raise OrdealError(text.strip() or "the search gave up", f"ordeal-sim --search {name} --first {first}", HARNESS)
-        return last, code, text
+def search_job(bug: dict, turn: int, cap_s: float, words: list[str]) -> Job:
+    """Some bugs do harm only together with another. That much of its script a search may know."""
+    mutations = [word for name in (bug["name"], *_script(bug).get("with", ())) for word in ("--mutate", name)]
+    source, first = Source([*words, "--small", "--focus", bug["group"], *mutations]), 1 + turn * SEARCH_STRIDE
+    return Job(f"{bug['name']} {turn + 1}", first, functools.partial(detection.search_for, source, first, Strategy(cap_s, 0.5, follows_mutation=True)))
 
 
-def summary_of(results: list[dict], cap_s: float) -> dict | None:
+def summary_of(results: list[dict], cap_s: float, expected: str) -> dict | None:
     """What three searches say together. The median is over those that found it, and only when most did."""
     if not results:
         return None
     hits = [r for r in results if r["found"]]
-    out = {"searches": len(results), "found": len(hits), "cap_s": cap_s, "named": sorted({n for r in hits for n in r["named"]}),
+    out = {"searches": len(results), "found": len(hits), "cap_s": cap_s, "named": sorted({expected if expected in r["violated"] else r["violated"][0] for r in hits}),
            "first_seed": hits[0]["seed"] if hits else None, "seeds_tried": sum(r["seeds"] for r in results),
-           "variants_tried": sum(r.get("variants", 0) for r in results), "exercised": sum(r["exercised"] for r in results)}
-    if hits and hits[0].get("variant"):
-        out["first_variant"] = hits[0]["variant"]
+           "variants_tried": sum(r["variants"] for r in results), "exercised": sum(r["exercised"] for r in results)}
+    if hits and hits[0]["origin"] == "future":
+        out["first_variant"] = hits[0]["variants"]
     if len(hits) * 2 > len(results):
         # A search that ended at its cap counts as a large value, which the median of three can bear.
         out["median_seeds"] = round(statistics.median([r["seeds"] if r["found"] else 10**9 for r in results]))
         out["median_cpu_s"] = round(statistics.median([r["cpu_s"] if r["found"] else 10**9 for r in results]), 1)
     return out
-
-
-def code_key() -> str:
-    """What the results are true of: the commit, and the program itself where the tree differs from it."""
-    commit = facts.versions().get("commit", "unknown")
-    if "local changes" in commit or commit == "unknown":
-        commit = commit.split()[0] + "+" + hashlib.sha256(Path(simulator.program()).read_bytes()).hexdigest()[:12]
-    return commit
 
 
 def tally(rows: list[dict]) -> str:
@@ -231,4 +139,4 @@ def outcome(rows: list[dict]) -> int:
     """A script that fails without its bug accuses the broker; a bug that is missed accuses the harness."""
     if any((row.get("off") or {}).get("exit") == VIOLATION for row in rows):
         return VIOLATION
-    return HARNESS if any(row["code"] == MISSED for row in rows) else PASS
+    return HARNESS if any(row["code"] == MISSED or row.get("real", {}).get("caught") is False for row in rows) else PASS

@@ -5,17 +5,15 @@ that the simulator names by an invariant is named by what clients see of it.
 """
 
 import json
-import time
 from pathlib import Path
 from typing import NamedTuple
 
-from ordeal import paths, runs
+from ordeal import paths
+from ordeal.campaign.jobs import trial_job
 from ordeal.config import scenarios
-from ordeal.errors import HARNESS, VIOLATION
+from ordeal.errors import VIOLATION
 from ordeal.tail import Tail
-from ordeal.toolchain import build
 from ordeal.trial import options
-from ordeal.trial.trial import Trial
 
 SEEDS = (1, 2, 3)
 SCRIPT_SEEDS = range(1, 9)  # a script may expect leaders and coordinators on different nodes, and ends at once where they are not
@@ -80,44 +78,24 @@ def why_not(bug: dict) -> str:
     return UNSHOWN.get(bug["name"], "")
 
 
-def play(bug: dict, folder: Path, terminal) -> dict:
-    """What goes into the row as `real`: caught or not, by which plan or script, or why it is not tried."""
-    name = bug["name"]
-    build.ensure(terminal)
-    if real := PLANS.get(name):
-        option, plan, words, expected = "--plan", real.plan, real.words, real.named or bug["property"]
-    elif why := why_not(bug):
-        return {"tried": False, "why": why}
-    else:
-        option, plan, words, expected = "--scenario", name, [], JUDGED_AS.get(bug["property"], bug["property"])
-    row, began = {"tried": True, "option": option, "plan": plan, "caught": False, "seeds": 0, "expected": expected}, time.monotonic()
-    for seed in SEEDS if real else SCRIPT_SEEDS:
-        row["seeds"] += 1
-        row["again"] = " ".join([paths.COMMAND, "run", option, plan, "--seed", str(seed), *words, "--mutate", name])
-        code, where = _trial(row["again"], folder / f"real-{bug['id']}-{seed}", terminal)
-        named = _broken(where)
-        row |= {"seed": seed, "folder": str(where), "ran": ran(where, name), "named": named, "exit": code}
-        if code == VIOLATION and expected in named and row["ran"]:
-            row["caught"] = True
-            break
-    row["took_s"] = round(time.monotonic() - began, 1)
-    return row
+def play(bugs: list[dict], runner) -> None:
+    """Adds `real` to each row: caught or not, by which plan or script, or why it is not tried."""
+    for bug in bugs:
+        plan, why = PLANS.get(bug["name"]), bug["name"] not in PLANS and why_not(bug)
+        how = ("--plan", plan.plan, plan.named or bug["property"]) if plan else ("--scenario", bug["name"], JUDGED_AS.get(bug["property"], bug["property"]))
+        bug["real"] = {"tried": False, "why": why} if why else dict(zip(("option", "plan", "expected"), how), tried=True, caught=False, seeds=0, took_s=0)
+    for seed in SCRIPT_SEEDS:
+        due = {f"real-{bug['id']}-{seed}": bug for bug in bugs if bug["real"].get("caught") is False and (seed in SEEDS or bug["name"] not in PLANS)}
+        for row in runner.run((trial_job(key, options.of_command(_command(bug, seed))) for key, bug in due.items()), len(due), trials=True):
+            bug = due[row["job"]]
+            real, named, times = bug["real"], row.get("violated", []), ran(Path(row["folder"]), bug["name"])
+            real |= {"seeds": seed, "seed": seed, "again": _command(bug, seed), "folder": row["folder"], "ran": times, "named": named, "exit": row["exit"],
+                     "caught": row["exit"] == VIOLATION and real["expected"] in named and times > 0, "took_s": round(real["took_s"] + row["took_s"], 1)}
 
 
-def _trial(command: str, where: Path, terminal) -> tuple[int, Path]:
-    where = runs.vacate(where)
-    spec = options.of_command(command, where)
-    code, why = runs.attempt(lambda: Trial(spec, terminal).run())
-    if why:
-        terminal.line(f"  {why}")
-    return HARNESS if why else code, where
-
-
-def _broken(folder: Path) -> list[str]:
-    path = folder / "verdict.json"
-    if not path.is_file():
-        return []
-    return [p["name"] for p in json.loads(path.read_text()).get("properties", []) if p.get("status") == "violated"]
+def _command(bug: dict, seed: int) -> str:
+    words = PLANS[bug["name"]].words if bug["name"] in PLANS else []
+    return " ".join([paths.COMMAND, "run", bug["real"]["option"], bug["real"]["plan"], "--seed", str(seed), *words, "--mutate", bug["name"]])
 
 
 def ran(folder: Path, bug: str) -> int:

@@ -1,50 +1,38 @@
-"""Measures how long `ordeal sim` takes to find a bug that it knows nothing about."""
+"""Measures how long the search takes to find one bug without its scenario."""
 
-import json
-import os
-import subprocess
-import sys
+import dataclasses
+import itertools
 import tempfile
-from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any
 
-from ordeal import paths
-from ordeal.errors import HARNESS, USAGE, VIOLATION, OrdealError
-
-
-@dataclass(frozen=True)
-class Bug:
-    name: str
-    group: str
-    options: tuple[str, ...] = ()
-    environment: dict[str, str] = field(default_factory=dict)
+from ordeal.campaign.documents import Row
+from ordeal.campaign.jobs import Site
+from ordeal.errors import HARNESS, PASS, VIOLATION
+from ordeal.simulation.jobs import Source
+from ordeal.simulation.search import Search, Strategy
 
 
-@dataclass(frozen=True)
-class Measurement:
-    programs: Path
-    options: list[str]  # of the search
+def search_for(bug: Source, first: int, strategy: Strategy, site: Site) -> Row:
+    """The options of the source enable the bug, or the environment in its command does. Any other failure is an `alarm`."""
+    search = Search(bug, itertools.count(first), strategy)
+    result: Row = {"exit": PASS, "found": False, "exercised": 0, "crashed": 0}
+    with tempfile.TemporaryDirectory(prefix="ordeal-search-") as scratch:
+        for job in search.jobs():
+            row = job.run(Site(Path(scratch), site.terminal))
+            if not (source := search.learn(row)):
+                continue
+            result["exercised"] += row["origin"] == "seed" and any(row.get("mutations_ran", {}).values())
+            result["crashed"] += row["exit"] == HARNESS
+            if row["exit"] in (VIOLATION, HARNESS):
+                failure = {key: row[key] for key in ("origin", "seed", "sentence")} | {"cpu_s": search.cpu_s}
+                correct = dataclasses.replace(source.with_scenario(source.as_scenario(), ""), options=(), command=bug.command[-1:])
+                regardless = _violated(correct.simulate() if row["exit"] == VIOLATION else row)
+                if names := [name for name in _violated(row) if name not in regardless]:
+                    result |= failure | {"found": True, "violated": names}
+                    break
+                result.setdefault("alarm", failure | {"stderr": row["said"], "scenario": correct.scenario})
+    return result | {"seeds": search.runs["seed"], "variants": search.runs["future"], "simulations": search.runs.total()}
 
-    def search(self, bug: Bug) -> dict[str, Any]:
-        """Returns `cpu_s` and what was violated, if the bug was found. A violation that remains without the bug is an `alarm`."""
-        with tempfile.TemporaryDirectory(prefix="ordeal-mutate-") as scratch:
-            command = [sys.executable, "-m", "ordeal", "sim", *self.options, *bug.options, "--jobs", "1", "--until-fail", "--json"]
-            own = {"ORDEAL_BIN": str(self.programs), "PYTHONPATH": str(paths.PACKAGE.parent)}
-            done = subprocess.run([*command, "--out", scratch], env=os.environ | own | bug.environment, capture_output=True, text=True)
-            rows = [json.loads(line) for line in done.stdout.splitlines()]
-            if done.returncode == USAGE or not rows or "error" in rows[-1]:
-                raise OrdealError(f"the search for {bug.name} failed", detail=done.stderr)
-            ran = sum(sum(row.get("mutations_ran", {}).values()) for row in rows)
-            result: dict[str, Any] = {"name": bug.name, "group": bug.group, "simulations": len(rows), "differed": ran > 0}
-            if not (bad := next((row for row in rows if row["exit"] in (VIOLATION, HARNESS)), None)):
-                return result
-            is_found = bad["exit"] == VIOLATION and self._passes_without(Path(bad["folder"], "scenario.yaml"))
-            found = {"cpu_s": bad["found_after_cpu_s"], "origin": bad["origin"], "seed": bad["seed"], "sentence": bad["sentence"]}
-            if is_found:
-                return result | found
-            scenario = Path(bad["folder"], "scenario.yaml").read_text(encoding="utf-8") if "folder" in bad else ""
-            return result | {"alarm": found | {"stderr": bad.get("said", ""), "scenario": scenario}}
 
-    def _passes_without(self, scenario: Path) -> bool:
-        return subprocess.run([self.programs / "ordeal-sim", "--scenario", scenario], capture_output=True).returncode != VIOLATION
+def _violated(row: Row) -> list[str]:
+    return [one.get("property") or one["invariant"] for one in row["violations"]]

@@ -7,13 +7,13 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import Any
 
-from ordeal import facts, paths
+from ordeal import paths
+from ordeal.campaign.runner import Runner
 from ordeal.compare import sides
 from ordeal.compare.comparison import Outcome
 from ordeal.compare.series import Series
 from ordeal.errors import meant, usage
 from ordeal.locks import locked
-from ordeal.terminal import Terminal
 from ordeal.validation.kafka_bugs import BUGS, Bug
 
 Row = dict[str, Any]
@@ -32,18 +32,20 @@ def select(name: str | None) -> list[Bug]:
     return chosen
 
 
-def reproduce(bug: Bug, seeds: range, directory: Path, terminal: Terminal) -> Row:
+def reproduce(bug: Bug, seeds: range, runner: Runner) -> Row | None:
     """Runs as many trials per side as there are seeds. Further seeds replace the trials that did not reach the situation."""
 
     def trials(label: str, side: str) -> list[Outcome]:
         command = shlex.join([paths.COMMAND, "run", "--scenario", bug.scenario, *shlex.split(bug.options), *sides.options_of(side)])
-        series = Series(f"{bug.id} on {side}", command, lambda seed: directory / f"{bug.id}-{label}-{seed}", [], terminal)
+        series = Series(side, f"{bug.id}-{label}", command, [], runner.ledger)
         outcomes: list[Outcome] = []
-        while len(_counted(outcomes)) < len(seeds) and len(outcomes) < ATTEMPTS_PER_TRIAL * len(seeds):
-            outcomes.append(series(seeds.start + len(outcomes)))
+        allowed = range(seeds.start, seeds.start + ATTEMPTS_PER_TRIAL * len(seeds))
+        while not runner.is_cut_short and (more := allowed[len(outcomes) :][: len(seeds) - len(_counted(outcomes))]):
+            outcomes += [series(row["seed"]) for row in runner.run(map(series.job, more), trials=True)]
         return outcomes
 
-    return assess(bug, trials("faulty", bug.faulty), trials("fixed", bug.fixed), len(seeds)) | {"commit": facts.versions().get("commit")}
+    row = assess(bug, trials("faulty", bug.faulty), trials("fixed", bug.fixed), len(seeds)) | {"commit": runner.ledger.commit}
+    return None if runner.is_cut_short else row
 
 
 def assess(bug: Bug, faulty: list[Outcome], fixed: list[Outcome], wanted: int) -> Row:

@@ -11,10 +11,9 @@ from pathlib import Path
 import pytest
 from harness import environment, ordeal, start, told
 
-from ordeal import workers
+from ordeal.campaign.jobs import Site
 from ordeal.simulation import changed, jobs, simulator
-from ordeal.simulation.guided import GuidedRun
-from ordeal.simulation.search import Strategy, members
+from ordeal.simulation.search import members, points_of
 from ordeal.tail import Tail
 from ordeal.terminal import Terminal
 
@@ -34,16 +33,17 @@ def trace_of(tmp_path, scenario):
 
 @pytest.mark.long
 def test_a_future_shares_its_past_up_to_a_changed_line_and_then_diverges(tmp_path):
-    past = jobs.simulate(jobs.Source(("--plain", "--time", "12s"), 1), True, 60)
+    past = jobs.Source(("--plain", "--time", "12s"), 1, flags=["--points"])
     source = Path(changed.paths.ROOT, "broker/meta/controller_elections.cpp")
     points = 0
-    for (file, _), edges in changed.edges_by_line().items():
+    for (file, _), edges in changed.edges_by_line(simulator.program()).items():
         points |= edges if source.match(file) else 0
-    assert points & past.under_faults
-    [future] = jobs.futures_of(past, members(points & past.under_faults)[:5], 1, 1).scenarios
-    before, after = trace_of(tmp_path, past.source.as_scenario()), trace_of(tmp_path, future)
-    differing = next(theirs for ours, theirs in zip(before, after, strict=False) if ours != theirs)
-    assert float(differing.split()[0]) > 2  # the first fault comes after 2 s
+    reached = members(points & points_of(past.simulate())[1])
+    before, moments = trace_of(tmp_path, past.as_scenario()), []
+    for future in past.futures(["--follow", str(reached[-1])], 1, 8)["futures"]:
+        differing = next(theirs for ours, theirs in zip(before, trace_of(tmp_path, future), strict=False) if ours != theirs)
+        moments.append(float(differing.split()[0]))
+    assert max(moments) > 2 and len(set(moments)) > 1  # the first fault comes after 2 s
 
 
 @pytest.mark.long
@@ -62,12 +62,16 @@ def test_a_search_runs_futures_and_continues_from_its_corpus(tmp_path):
 
 def test_the_scenario_of_a_simulation_that_does_not_finish_is_stored(tmp_path):
     scenario = jobs.Source(("--plain",), 1).as_scenario()
-    (tmp_path / "corpus").mkdir()
-    (tmp_path / "corpus" / "slow.yaml").write_text(scenario)
-    run = GuidedRun([], [], Strategy(limit_s=0.001), str(tmp_path / "corpus"), tmp_path / "out", Terminal())
-    with workers.connect(None, 1) as pool:
-        [row] = run.rows(pool, lambda: False)
+    row = jobs.Source((), scenario=scenario, limit_s=0.001).simulate(Site(tmp_path, Terminal()))
     assert row["exit"] == 3 and Path(row["folder"], "scenario.yaml").read_text() == scenario, row
+
+
+def test_a_job_carries_its_plan(tmp_path):
+    (plan := tmp_path / "kill.yaml").write_text("steps: [{id: k, when: 2s, do: proc.kill, on: leader, hold: 1s}]\n")
+    source = jobs.Source(("--plan", str(plan), *SHORT), 1).with_files()
+    digest = source.simulate()["digest"]
+    plan.unlink()
+    assert source.simulate()["digest"] == digest
 
 
 def test_shards_are_merged_and_a_missing_one_makes_the_verdict_unknown(tmp_path):

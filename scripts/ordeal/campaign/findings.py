@@ -1,0 +1,64 @@
+"""Groups the runs that did not pass, so that each finding is listed once however many seeds met it."""
+
+import re
+from collections import defaultdict
+from collections.abc import Collection, Iterable
+from pathlib import Path
+from xml.etree import ElementTree
+
+from ordeal import paths
+from ordeal.campaign.documents import Row
+from ordeal.errors import OUTCOME_WORDS, PASS, UNKNOWN, VIOLATION, worst
+from ordeal.printable import printable
+from ordeal.terminal import Terminal, count
+
+
+def name_of(row: Row) -> str:
+    """The first property that was violated, and the assertion that reported it. Without one, the message without its numbers."""
+    sentence = row.get("sentence") or row.get("error") or ""
+    if not row.get("named"):
+        return re.sub(r"\d[\d,.]*", "N", sentence)[:100] or "no reason was recorded"
+    place = re.search(r"\w+\.(cpp|h):\d+", sentence)
+    return f"{row['named']} at {place[0]}" if place else row["named"]
+
+
+def grouped(rows: Iterable[Row]) -> list[Row]:
+    by_name: dict[str, list[Row]] = defaultdict(list)
+    for row in rows:
+        if row["exit"] != PASS:
+            by_name[name_of(row)].append(row)
+    found = []
+    for name, some in by_name.items():
+        best = max(some, key=lambda row: (bool(row.get("shrunk")), bool(row.get("folder"))))
+        example = {key: best[key] for key in ("exit", "sentence", "again", "folder", "shrunk") if best.get(key)}
+        found.append({"name": name, "runs": len(some), "seeds": sorted({row["seed"] for row in some})} | example)
+    return sorted(found, key=lambda finding: (finding["exit"], -finding["runs"]))
+
+
+def show(terminal: Terminal, found: list[Row]) -> None:
+    for finding in found:
+        terminal.line(f"  {finding['name']}: {count(finding['runs'], 'run')}, first with seed {finding['seeds'][0]}")
+        terminal.lines(f"    {key}: {paths.shown(Path(finding[key]))}" for key in ("folder", "shrunk") if key in finding)
+
+
+def tally(rows: Collection[Row]) -> dict[str, int]:
+    return {word: sum(row["exit"] == code for row in rows) for code, word in OUTCOME_WORDS.items()}
+
+
+def conclude(rows: Collection[Row], noun: str, directory: Path, terminal: Terminal) -> Row:
+    """Shows the findings and the totals, and writes them to junit.xml. Without any run, the result is UNKNOWN."""
+    found, counts = grouped(rows), tally(rows)
+    totals = f"{count(len(rows), noun)}: {', '.join(f'{many:,} {word}' for word, many in counts.items() if many) or 'nothing was run'}"
+    suite = ElementTree.Element("testsuite", name="ordeal campaign", tests=str(1 + len(found)))
+    whole = ElementTree.SubElement(suite, "testcase", name=f"{noun}s were run")
+    ElementTree.SubElement(whole, "system-out" if rows else "error").text = totals
+    for finding in found:
+        case = ElementTree.SubElement(suite, "testcase", name=printable(finding["name"]))
+        text = printable(f"{count(finding['runs'], noun)}, first with seed {finding['seeds'][0]}: {finding.get('sentence', '')}")
+        ElementTree.SubElement(case, "failure" if finding["exit"] == VIOLATION else "error", message=text)
+    ElementTree.ElementTree(suite).write(directory / "junit.xml", "utf-8")
+    show(terminal, found)
+    terminal.line(f"{totals} · {paths.shown(directory)}")
+    code = worst([row["exit"] for row in rows] or [UNKNOWN])
+    terminal.lines([f"  next: {finding['again']}" for finding in found if finding["exit"] == code and "again" in finding][:1])
+    return {"exit": code, **counts, "findings": found}

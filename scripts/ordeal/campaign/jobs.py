@@ -1,0 +1,72 @@
+"""The unit of work of a campaign. Its outcome is a row with `seed`, `exit` and `sentence`, and with `folder` if it stored a run."""
+
+import dataclasses
+import functools
+import shutil
+import time
+from collections.abc import Callable, Collection
+from copy import deepcopy
+from pathlib import Path
+
+from ordeal import runs
+from ordeal.campaign.documents import Row
+from ordeal.config.spec import Spec
+from ordeal.errors import HARNESS, PASS
+from ordeal.terminal import Terminal
+from ordeal.trial import verdict
+from ordeal.trial.trial import Trial
+
+
+@dataclasses.dataclass(frozen=True)
+class Site:
+    """Where a job runs."""
+
+    out: Path
+    terminal: Terminal
+    keep: Collection[Path] = ()  # the runs of earlier findings, which must not be replaced
+
+
+@dataclasses.dataclass(frozen=True)
+class Job:
+    key: str  # unique in its campaign; without one, the outcome is not recorded
+    seed: int
+    work: Callable[[Site], Row]  # it can be pickled, and contains its plan
+
+    def run(self, site: Site) -> Row:
+        began, row = time.monotonic(), {"job": self.key, "seed": self.seed, "started": time.strftime("%Y-%m-%dT%H:%M:%S")}
+        found = self.work(site)
+        return row | {"took_s": round(time.monotonic() - began, 2)} | found
+
+
+def trial_job(key: str, spec: Spec, measure: Callable[[Trial], Row] | None = None, is_listed: bool = False) -> Job:
+    """The key names the run directory, unless the trial `is_listed` among the user's other runs. `measure` adds to the outcome."""
+    return Job(key, spec.seed, functools.partial(_run_trial, "" if is_listed else key, spec, measure))
+
+
+def drop_history(trial: Trial) -> Row:
+    if verdict.load(trial.folder)["verdict"] == "pass" and not trial.spec.keep:
+        shutil.rmtree(trial.folder / "history", ignore_errors=True)
+    return {}
+
+
+def _run_trial(name: str, spec: Spec, measure: Callable[[Trial], Row] | None, site: Site) -> Row:
+    spec = dataclasses.replace(deepcopy(spec), out=str(runs.vacate(site.out / name, site.keep)) if name else None)
+    row: Row = {"folder": spec.out}
+
+    def run() -> None:
+        trial = Trial(spec, site.terminal)
+        live = trial.monitor.live
+        try:
+            row["exit"] = trial.run()
+        finally:
+            row.update({kind: live.total(kind) for kind in ("ok", "info", "fail")}, folder=str(trial.folder), faults=dict(live.kinds))
+        found = verdict.load(trial.folder)
+        row["violated"] = [one["name"] for one in found["properties"] if one["status"] == "violated"]
+        if row["exit"] != PASS:
+            row.update(sentence=found["sentence"], named=next(iter(row["violated"]), ""))
+        row.update(measure(trial) if measure else {})
+
+    if error := runs.attempt(run)[1]:
+        site.terminal.phase("error", error)
+        row.update(exit=HARNESS, error=error)
+    return row
