@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Apache Kafka's server with all it needs, by coordinates. scripts/ordeal/targets/kafka_files.py copies the jars into the cache;
+<!-- Apache Kafka's server with all it needs, by coordinates. scripts/ordeal/targets/kafka/kafka_files.py copies the jars into the cache;
      nothing is compiled. The properties are given on the command line for other releases; these are the defaults. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>

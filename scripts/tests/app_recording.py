@@ -5,11 +5,11 @@ import struct
 from dataclasses import replace
 
 from ordeal.app import inputs
-from ordeal.app.assessment import Assessment
-from ordeal.app.collector import Collector
-from ordeal.app.declaration import App, Destination
-from ordeal.app.disruptions import Disruptions
+from ordeal.app.checking.assessment import Assessment
+from ordeal.app.checking.disruptions import Disruptions
+from ordeal.app.declared.declaration import App, Destination
 from ordeal.app.logs import OFFSETS, TRANSACTIONS, Logs
+from ordeal.app.running.collector import Collector
 
 ID = inputs.make_id
 DECLARED = Destination(match="value", expect="1")

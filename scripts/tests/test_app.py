@@ -9,18 +9,18 @@ from dataclasses import replace
 import pytest
 from app_recording import DECLARED, ID, Recording, explanation, violated
 
-from ordeal.app import matching
-from ordeal.app.assessment import Assessment
-from ordeal.app.declaration import SINK, App, Destination, Source
-from ordeal.app.disruptions import Disruptions
-from ordeal.app.drain import Drain
-from ordeal.app.evidence import Evidence
-from ordeal.app.flags import ALIASES
+from ordeal.app.checking.assessment import Assessment
+from ordeal.app.checking.disruptions import Disruptions
+from ordeal.app.declared import matching
+from ordeal.app.declared.declaration import SINK, App, Destination, Source
+from ordeal.app.declared.flags import ALIASES
+from ordeal.app.declared.user_code import Hooks
 from ordeal.app.logs import Batch, Record
-from ordeal.app.pacing import Pacer
-from ordeal.app.topic_feed import TopicFeed
-from ordeal.app.user_code import Hooks
-from ordeal.app.warmup import Warmup
+from ordeal.app.recorded import stored
+from ordeal.app.running.drain import Drain
+from ordeal.app.running.pacing import Pacer
+from ordeal.app.running.topic_feed import TopicFeed
+from ordeal.app.running.warmup import Warmup
 from ordeal.commands import run
 from ordeal.errors import USAGE, OrdealError
 from ordeal.trial import options
@@ -197,11 +197,11 @@ def test_evidence_is_read_as_it_was_written_and_corruption_is_reported(tmp_path)
     recording.output(0, 0, 2)
     recording.commit(3)
     (tmp_path / "app").mkdir()
-    replace(recording.evidence(), settle_s=1).write(tmp_path)
-    assert violated(Assessment(Evidence.read(tmp_path), Disruptions({}, []), False)) == violated(recording.assess())
+    stored.write(replace(recording.evidence(), settle_s=1), tmp_path)
+    assert violated(Assessment(stored.read(tmp_path), Disruptions({}, []), False)) == violated(recording.assess())
     (tmp_path / "app" / "evidence.json").write_text('{"schema": 1, "inputs": [3]}')
     with pytest.raises(OrdealError, match=r"evidence\.json cannot be read"):
-        Evidence.read(tmp_path)
+        stored.read(tmp_path)
 
 
 def warmup_recording(outputs_of):

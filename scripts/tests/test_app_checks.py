@@ -7,13 +7,13 @@ from pathlib import Path
 import pytest
 from app_recording import DECLARED, ID, Recording, explanation, violated
 
-from ordeal.app.assessment import combine
-from ordeal.app.declaration import SINK, App, Destination, Source
-from ordeal.app.drain import Drain
-from ordeal.app.evidence import Evidence
+from ordeal.app.checking.assessment import combine
+from ordeal.app.declared.declaration import SINK, App, Destination, Source
 from ordeal.app.logs import OFFSETS
-from ordeal.app.topic_feed import TopicFeed
-from ordeal.app.warmup import Warmup
+from ordeal.app.recorded import stored
+from ordeal.app.running.drain import Drain
+from ordeal.app.running.topic_feed import TopicFeed
+from ordeal.app.running.warmup import Warmup
 from ordeal.errors import OrdealError
 from ordeal.trial import verdict as trial_verdict
 
@@ -472,7 +472,7 @@ def test_fault_dependent_properties_are_not_checked_without_a_fault():
 
 def run_directory(directory, recording, **more):
     (directory / "app").mkdir()
-    replace(recording.evidence(), **more).write(directory)
+    stored.write(replace(recording.evidence(), **more), directory)
     (directory / "app" / "transcript.jsonl").write_text("".join(json.dumps(line) + "\n" for line in recording.lines))
     (directory / "trial.json").write_text(json.dumps({"min_faults": 0, "spec": {"app": {"aborted": False}}}))
 
@@ -485,7 +485,7 @@ def cluster_results(verdict="pass", faults=(), properties=()):
 
 
 def combined(directory, cluster="pass", **more):
-    return combine(directory, Evidence.read(directory), "exactly-once", *cluster_results(cluster, **more))[0]
+    return combine(directory, stored.read(directory), "exactly-once", *cluster_results(cluster, **more))[0]
 
 
 @pytest.mark.parametrize(
@@ -590,4 +590,4 @@ def test_corrupt_evidence_is_rejected_with_its_field(tmp_path, field, value, mes
     file = tmp_path / "app" / "evidence.json"
     file.write_text(json.dumps(json.loads(file.read_text()) | {field: value}))
     with pytest.raises(OrdealError, match=message):
-        Evidence.read(tmp_path)
+        stored.read(tmp_path)

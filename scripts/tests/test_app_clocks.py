@@ -2,9 +2,9 @@
 
 from app_recording import Recording, violated
 
-from ordeal.app import atomicity
-from ordeal.app.clocks import BrokerClocks
+from ordeal.app.checking import atomicity
 from ordeal.app.logs import OFFSETS, TRANSACTIONS
+from ordeal.app.recorded.clocks import BrokerClocks
 
 HOUR_MS = 3_600_000
 

@@ -8,11 +8,11 @@ from collections import Counter
 import pytest
 from app_recording import ID, Recording, explanation, violated
 
-from ordeal.app.baseline import Baseline, Outputs
-from ordeal.app.collector import indexed
-from ordeal.app.declaration import SINK, Destination
-from ordeal.app.evidence import Evidence
-from ordeal.app.warmup import Warmup
+from ordeal.app.declared.declaration import SINK, Destination
+from ordeal.app.recorded import stored
+from ordeal.app.recorded.baseline import Baseline, Outputs
+from ordeal.app.running.collector import indexed
+from ordeal.app.running.warmup import Warmup
 from ordeal.errors import OrdealError
 
 TXN = {"producer": 1, "transactional": True}
@@ -85,8 +85,8 @@ def test_a_wrong_total_in_a_sink_names_the_inputs_that_it_omits(tmp_path):
     assert violated(found) == {"app-state-lost": 2}
     assert any(f"from {ID(first)} to {ID(first + 2)}" in explanation(found) for first in (FAULT, FAULT + 1))
     (tmp_path / "app").mkdir()
-    found.evidence.write(tmp_path)
-    assert Evidence.read(tmp_path) == found.evidence
+    stored.write(found.evidence, tmp_path)
+    assert stored.read(tmp_path) == found.evidence
 
 
 def test_a_total_that_is_only_late_is_not_wrong():

@@ -7,11 +7,12 @@ from dataclasses import replace
 import pytest
 from app_recording import DECLARED, ID, Recording, explanation, violated
 
-from ordeal.app import alternatives, inputs, startup
-from ordeal.app.declaration import Destination
-from ordeal.app.evidence import Evidence
-from ordeal.app.state import States
-from ordeal.app.warmup import Warmup
+from ordeal.app import inputs
+from ordeal.app.declared.declaration import Destination
+from ordeal.app.recorded import stored
+from ordeal.app.recorded.state import States
+from ordeal.app.running import alternatives, startup
+from ordeal.app.running.warmup import Warmup
 from ordeal.errors import OrdealError
 
 TXN = {"producer": 1, "transactional": True}
@@ -145,8 +146,8 @@ def test_state_that_nothing_checks_is_reported():
 def test_wrong_values_are_stored_with_the_run(tmp_path):
     (tmp_path / "app").mkdir()
     evidence = assess(with_values([1, 1]), "exactly-once").evidence
-    evidence.write(tmp_path)
-    assert Evidence.read(tmp_path) == evidence
+    stored.write(evidence, tmp_path)
+    assert stored.read(tmp_path) == evidence
 
 
 def with_windows(*windows, inputs_before=6, markers=3):

@@ -13,7 +13,7 @@ from ordeal.compare import bisection, document, sequential, sides
 from ordeal.compare.comparison import Comparison, Outcome
 from ordeal.errors import OrdealError
 from ordeal.reports import compare as reports
-from ordeal.targets import kafka_files, kafka_releases
+from ordeal.targets.kafka import kafka_files, kafka_releases
 
 PROPERTIES = frozenset({"lost-write", "duplicate"})
 

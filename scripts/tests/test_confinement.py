@@ -12,7 +12,7 @@ from tree import ROOT
 from ordeal import Broker, OrdealError, confinement, runs
 from ordeal.commands import replay, shrink
 from ordeal.config import clients
-from ordeal.targets import kafka_files
+from ordeal.targets.kafka import kafka_files
 from ordeal.terminal import Terminal
 
 

@@ -14,13 +14,15 @@ from ordeal._moved import MOVED
 PACKAGE = ROOT / "scripts" / "ordeal"
 # A part (a subpackage or a top-level module) may import the parts of earlier layers, and no other part of its own layer.
 LAYERS = (
-    "_moved errors printable capacity locks tail agent",
+    "_moved errors printable capacity locks tail",
     "paths arguments confinement kafka tokens",
     "terminal checkout facts runs reports credentials",
     "toolchain testbed cli",
     "config throwaway balance lint __main__",
     "layout api package injection situations",
-    "targets app fixtures",
+    "targets fixtures",
+    "monitoring",
+    "app",
     "trial conform bench",
     "campaign",
     "simulation compare",
@@ -63,11 +65,9 @@ def name_of(file):
 MODULES = {name_of(file): file for file in PACKAGE.rglob("*.py")}
 
 
-def imported_by(file, for_types=True):
+def imported_by(file):
     """Yields every module that a file imports by absolute name, including inside functions."""
     tree = ast.parse(file.read_text())
-    if not for_types:
-        tree.body = [node for node in tree.body if not (isinstance(node, ast.If) and ast.unparse(node.test) == "TYPE_CHECKING")]
     for node in ast.walk(tree):
         if isinstance(node, ast.Import):
             yield from (alias.name for alias in node.names)
@@ -98,10 +98,14 @@ def test_parts_import_only_earlier_layers():
     assert not [(a, b) for a, b in edges if part_of(a) != part_of(b) and LAYER[part_of(b)] >= LAYER[part_of(a)]]
 
 
-def test_modules_form_no_cycle():
-    graphlib.TopologicalSorter(
-        {name: set(imported_by(file, for_types=False)) for name, file in MODULES.items() if name != "ordeal"}
-    ).prepare()
+@pytest.mark.parametrize("depth", range(2, 6))
+def test_neither_modules_nor_subpackages_form_a_cycle(depth):
+    """Imports for type annotations count too. At each depth, the modules of a deeper subpackage count as one."""
+    order = graphlib.TopologicalSorter()
+    for name, others in GRAPH.items():
+        own, *imported = (tuple(module.split(".")[:depth]) for module in (name, *others))
+        order.add(own, *set(imported) - {own})
+    order.prepare()
 
 
 def test_every_module_is_imported_under_one_name():

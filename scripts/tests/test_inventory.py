@@ -5,9 +5,9 @@ import struct
 
 import pytest
 
-from ordeal.agent.impairer import Rule, with_checksum
-from ordeal.config import inventory
 from ordeal.errors import USAGE, OrdealError
+from ordeal.targets.disturbed.agent.impairer import Rule, with_checksum
+from ordeal.targets.ssh import inventory
 
 
 def read(tmp_path, text):

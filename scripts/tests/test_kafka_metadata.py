@@ -7,7 +7,7 @@ import pytest
 
 from ordeal.kafka.batches import CONTROL
 from ordeal.kafka.primitives import Malformed
-from ordeal.targets import kafka_metadata as metadata
+from ordeal.targets.kafka import kafka_metadata as metadata
 
 TOPIC = bytes(range(16))
 

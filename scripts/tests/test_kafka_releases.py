@@ -6,7 +6,8 @@ from ordeal.commands import run
 from ordeal.compare.comparison import Outcome
 from ordeal.config import scenarios
 from ordeal.errors import OrdealError
-from ordeal.targets import kafka, kafka_files, kafka_releases
+from ordeal.targets import kafka
+from ordeal.targets.kafka import kafka_files, kafka_releases
 from ordeal.terminal import Terminal
 from ordeal.toolchain import java_runtimes
 from ordeal.trial import options, preflight

@@ -6,9 +6,9 @@ from types import SimpleNamespace
 import pytest
 
 from ordeal.errors import OrdealError
-from ordeal.injection.project_machines import data_directories
-from ordeal.targets import pod_safety
-from ordeal.testbed.pods import Pod
+from ordeal.targets.disturbed.members import data_directories
+from ordeal.targets.kubernetes import pod_safety
+from ordeal.targets.kubernetes.pods import Pod
 
 UP = 1_800_000_000
 

@@ -4,7 +4,7 @@ import subprocess
 
 import pytest
 
-from ordeal.app.shell import fill_command
+from ordeal.app.running.shell import fill_command
 from ordeal.errors import OrdealError
 
 HOSTILE = "a  b $(touch x) `touch x` \"; touch x '; touch x \\\n*"

@@ -14,7 +14,8 @@ from tree import ROOT
 from ordeal import targets
 from ordeal.config import workloads
 from ordeal.errors import UNKNOWN, OrdealError
-from ordeal.targets import kafka, kafka_files
+from ordeal.targets import kafka
+from ordeal.targets.kafka import kafka_files
 from ordeal.targets.base import Target
 from ordeal.terminal import Terminal
 from ordeal.toolchain import java_runtimes

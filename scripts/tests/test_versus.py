@@ -13,7 +13,7 @@ from tree import ROOT
 from ordeal import capacity
 from ordeal.bench import ratios, versus, warm_up
 from ordeal.reports import versus as page
-from ordeal.targets import kafka_files
+from ordeal.targets.kafka import kafka_files
 
 # One process plays the fault injector, the brokers and the load generator; Kafka's nodes are those started by Java.
 NEMESIS = r'''#!/usr/bin/env python3

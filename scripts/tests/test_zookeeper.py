@@ -6,8 +6,8 @@ import struct
 import zlib
 
 from ordeal.config import scenarios
-from ordeal.targets.zookeeper_log import Logs
-from ordeal.targets.zookeeper_roles import Roles
+from ordeal.targets.kafka.zookeeper_log import Logs
+from ordeal.targets.kafka.zookeeper_roles import Roles
 
 STATE = "/brokers/topics/t/partitions/0/state"
 ZXIDS = itertools.count(1)

@@ -11,7 +11,7 @@ from pathlib import Path
 from harness import command, environment, events, until
 
 from ordeal import paths
-from ordeal.targets import kafka_files
+from ordeal.targets.kafka import kafka_files
 from ordeal.terminal import Terminal
 
 CLUSTER_ID = "MkU3OEVBNTcwNTJENDM2Qk"

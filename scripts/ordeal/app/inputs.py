@@ -8,13 +8,8 @@ import re
 import zlib
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
 
-from ordeal.app.user_code import Hooks
 from ordeal.errors import usage
-
-if TYPE_CHECKING:
-    from ordeal.app.declaration import Source
 
 HEADER, POISON_HEADER = "ordeal-id", "ordeal-poison"
 KEY_LIFETIME = 20  # the number of inputs after which a key is retired, if keys are retired
@@ -70,33 +65,6 @@ class Fields:
 def fill(template: str, values: dict[str, str]) -> str:
     """Replaces each known `{name}`. Other braces, such as those of JSON and of `${shell}`, are left unchanged."""
     return PLACEHOLDER.sub(lambda found: values.get(found[1], found[0]), template)
-
-
-def maker(source: "Source", hooks: Hooks) -> Callable[[Fields], InputRecord]:
-    def from_templates(fields: Fields) -> InputRecord:
-        values = {name: str(value) for name, value in vars(fields).items()}
-        return None if source.key is None else fill(source.key, values).encode(), fill(source.value, values).encode(), {}
-
-    if not source.python:
-        return from_templates
-    make = hooks.function(source.python, "make")
-
-    def as_bytes(value: object) -> bytes:
-        if not isinstance(value, str | bytes):
-            raise usage(f"{source.python}: make() returned {value!r} where str or bytes is expected", "see docs/reference/application.md")
-        return value.encode() if isinstance(value, str) else value
-
-    def from_python(fields: Fields) -> InputRecord:
-        made = make(fields)
-        made = made if isinstance(made, dict) else {"value": made}
-        key, headers = made.get("key", from_templates(fields)[0]), made.get("headers") or {}
-        if not isinstance(headers, dict):
-            raise usage(
-                f"{source.python}: make() returned {headers!r} as headers, where a dict is expected", "see docs/reference/application.md"
-            )
-        return None if key is None else as_bytes(key), as_bytes(made.get("value")), {str(k): as_bytes(v) for k, v in headers.items()}
-
-    return from_python
 
 
 def expectation(text: str) -> Callable[[Fields, str], Bounds]:

@@ -8,7 +8,7 @@ from ordeal.compare.comparison import UNTESTABLE
 from ordeal.compare.series import Series
 from ordeal.errors import PASS, usage
 from ordeal.runs import attempt
-from ordeal.targets import kafka_releases
+from ordeal.targets.kafka import kafka_releases
 from ordeal.terminal import Terminal
 
 

@@ -9,9 +9,10 @@ from ordeal.cli import Parser
 from ordeal.config.plans import TRIAL_PREFIX
 from ordeal.errors import PASS, OrdealError
 from ordeal.kafka import admin, codec
-from ordeal.targets import consent
+from ordeal.targets.docker import projects
+from ordeal.targets.external import consent
 from ordeal.terminal import Terminal
-from ordeal.testbed import containers, projects
+from ordeal.testbed import containers
 from ordeal.toolchain import build
 
 OF_A_TRIAL = re.compile(rf"{TRIAL_PREFIX}(-[\w-]+)?")

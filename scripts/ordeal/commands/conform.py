@@ -18,7 +18,7 @@ from ordeal.conform.cluster import Cluster, External, Secured, Started
 from ordeal.conform.compare import differences
 from ordeal.errors import PASS, UNKNOWN, VIOLATION, usage
 from ordeal.kafka import schema
-from ordeal.targets import kafka_files
+from ordeal.targets.kafka import kafka_files
 from ordeal.terminal import Terminal, count, seconds
 from ordeal.toolchain import build
 

@@ -4,7 +4,7 @@ import json
 
 from ordeal import runs
 from ordeal.cli import Parser
-from ordeal.targets.consent import DryRun
+from ordeal.targets.external.consent import DryRun
 from ordeal.toolchain import build
 from ordeal.trial import options, verdict
 from ordeal.trial.trial import Trial

@@ -9,7 +9,7 @@ from pathlib import Path
 from ordeal import targets
 from ordeal.config import clients
 from ordeal.errors import usage
-from ordeal.targets import kafka_releases
+from ordeal.targets.kafka import kafka_releases
 
 HELP = "docs/guides/compare.md lists what can be compared"
 SHARED = ("--seed", "--out", "--json")

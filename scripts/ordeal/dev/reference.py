@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from ordeal import paths
-from ordeal.app import properties as app_properties
+from ordeal.app.checking import properties as app_properties
 from ordeal.config import catalog
 from ordeal.situations import catalog as situations
 from ordeal.situations import guest

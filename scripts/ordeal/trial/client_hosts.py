@@ -7,9 +7,9 @@ from typing import Any
 from ordeal import layout, paths
 from ordeal.config import clients, workloads
 from ordeal.errors import HARNESS, UNKNOWN, OrdealError
+from ordeal.monitoring.monitor import Monitor, client_failed
 from ordeal.tail import Tail, last_lines
 from ordeal.targets.base import STATE, Target
-from ordeal.trial.monitor import Monitor, client_failed
 
 ORDERS = "orders.jsonl"
 FLUSH_S = 45  # for clients to learn the outcome of their last writes

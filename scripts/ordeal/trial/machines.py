@@ -5,11 +5,12 @@ from pathlib import Path
 from typing import Any
 
 from ordeal import paths
-from ordeal.app import services
-from ordeal.app.instances import Instances, host_of
+from ordeal.app.declared import services
+from ordeal.app.running.instances import Instances
 from ordeal.config.spec import Spec
 from ordeal.errors import usage
 from ordeal.targets.base import DISK_FAULTS, STATE, Target
+from ordeal.testbed.app_hosts import host_of
 from ordeal.trial.client_hosts import ORDERS, ClientHosts
 
 OF_DISKS, OF_CLOCKS = ("node.power_cut", "node.crash", "node.amnesia", "node.rollback", "disk.*"), ("clock.*",)
@@ -45,7 +46,7 @@ def setup_fields(target: Target, run: Path, clients: ClientHosts, instances: Ins
         machines[host_of(number)] = {"data": str(state), "clock": str(state.with_name("clock")), "limits": True}
     for host, name in services.started(instances.app).items() if instances else ():
         assert instances
-        own = services.directory_of(instances, name)
+        own = instances.service_directory(name)
         machines[host] = {"data": str(own / "state"), "clock": str(own / "clock"), "limits": True}
     for host in clients.workload_hosts:
         machines[host] = {"channel": {"orders": str(clients.file(host, ORDERS)), "state": str(clients.file(host, STATE))}}

@@ -9,17 +9,18 @@ import sys
 from pathlib import Path
 
 from ordeal import confinement, credentials, paths, targets
-from ordeal.app import declaration, services
-from ordeal.app import flags as app_flags
-from ordeal.app import section as app_section
+from ordeal.app.declared import declaration, services
+from ordeal.app.declared import flags as app_flags
+from ordeal.app.declared import section as app_section
 from ordeal.arguments import seconds_of, setting
 from ordeal.config import clients, group_protocol, plans, scenarios, workloads
 from ordeal.config.settings import DEFAULTS, MAX_NODES, WORKLOAD_WITH_APP, plan_keys, range_rule
 from ordeal.config.spec import PAGE_CACHE as PAGE_CACHE  # users' targets import both from here
 from ordeal.config.spec import Spec as Spec
 from ordeal.errors import USAGE, OrdealError, meant, usage
-from ordeal.injection import command, security
-from ordeal.targets import consent
+from ordeal.injection import security
+from ordeal.targets.external import command
+from ordeal.targets.external import consent
 from ordeal.targets.external import ExternalCluster
 from ordeal.trial import availability, situation_options, until_checked
 

@@ -11,6 +11,7 @@ from ordeal import layout
 from ordeal.config import plans
 from ordeal.credentials import secured
 from ordeal.errors import OrdealError
+from ordeal.monitoring.monitor import Monitor
 from ordeal.situations import catalog, faults, guest, probes, settings
 from ordeal.situations.cluster import Cluster
 from ordeal.situations.director import Director
@@ -19,7 +20,6 @@ from ordeal.targets.base import Target
 from ordeal.targets.external import ExternalCluster
 from ordeal.terminal import Terminal, count
 from ordeal.testbed import dialer_process, nemesis
-from ordeal.trial.monitor import Monitor
 
 FINISH_S = 90
 VOLUMES_FROM_BYTES = 10 * 2**30  # of free space; a smaller volume has too few inodes for the topics of a long trial

@@ -13,18 +13,19 @@ import time
 from typing import Any
 
 from ordeal import layout, paths, runs, targets
-from ordeal.app.baseline import Baseline
+from ordeal.app.recorded.baseline import Baseline
+from ordeal.app.running import app_baseline
+from ordeal.app.running.app_phases import AppPhases
 from ordeal.config import clients, group_protocol, librdkafka
 from ordeal.config.spec import Spec
 from ordeal.errors import PASS, OrdealError, usage
+from ordeal.monitoring.monitor import Monitor
 from ordeal.tail import last_lines
 from ordeal.targets.base import STATE, WATCH_FOLDER
 from ordeal.terminal import Terminal, clock, count, seconds
 from ordeal.testbed.nemesis import Pending, Refused
-from ordeal.trial import app_baseline, availability, document, effective, failfast, machines, preflight, verdict
-from ordeal.trial.app_phases import AppPhases
+from ordeal.trial import availability, document, effective, failfast, machines, preflight, verdict
 from ordeal.trial.client_hosts import ORDERS, ClientHosts
-from ordeal.trial.monitor import Monitor
 from ordeal.trial.situation_phases import SituationPhases, setup_of_rounds, supported_faults
 from ordeal.trial.until_checked import UntilChecked
 

@@ -12,9 +12,9 @@ from typing import Any
 from ordeal.config import catalog
 from ordeal.config.spec import Spec
 from ordeal.errors import meant, usage
+from ordeal.monitoring.monitor import Monitor
 from ordeal.trial import verdict
 from ordeal.trial.client_hosts import ClientHosts
-from ordeal.trial.monitor import Monitor
 
 AFTER_DRAIN = "forgotten-record"  # no sample can decide this, because records are always waiting for their delivery
 INTERVAL_S = 1.0

@@ -6,10 +6,10 @@ import tempfile
 import textwrap
 from pathlib import Path
 
+from ordeal.app.recorded import stored
 from ordeal import paths
-from ordeal.app import assessment, declaration
-from ordeal.app.evidence import FILE as EVIDENCE
-from ordeal.app.evidence import Evidence
+from ordeal.app.checking import assessment
+from ordeal.app.declared import declaration
 from ordeal.errors import HARNESS, USAGE, VERDICT_CODES, OrdealError, usage
 from ordeal.reports.files import unlinked
 from ordeal.terminal import Terminal, seconds
@@ -90,8 +90,8 @@ def _with_application(folder: Path, promise: str | None, app_promise: str | None
     with tempfile.TemporaryDirectory() as scratch:
         found = of_cluster(folder, promise, "--out", scratch)
         aggregates = json.loads(Path(scratch, "aggregates.json").read_bytes())
-    if found["verdict"] == "pass" or (folder / EVIDENCE).exists():  # a trial that ended early has no evidence
-        found, aggregates = assessment.combine(folder, Evidence.read(folder), app_promise, found, aggregates)
+    if found["verdict"] == "pass" or (folder / stored.FILE).exists():  # a trial that ended early has no evidence
+        found, aggregates = assessment.combine(folder, stored.read(folder), app_promise, found, aggregates)
     _replace(folder / "aggregates.json", aggregates)
     return found
 

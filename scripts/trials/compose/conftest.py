@@ -5,7 +5,8 @@ import pytest
 from engine import Engine
 
 from ordeal.terminal import Terminal
-from ordeal.testbed import containers, projects
+from ordeal.targets.docker import projects
+from ordeal.testbed import containers
 
 
 @pytest.fixture(scope="session")

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from user_clusters import CLUSTER_ID, kafka
 
-from ordeal.targets import kafka_files
+from ordeal.targets.kafka import kafka_files
 
 TAG, ZOOKEEPER_TAG = "ordeal-test-kafka", "ordeal-test-kafka-zookeeper"
 JAVA = "/opt/java/bin/java -Xmx384m -XX:TieredStopAtLevel=1 -cp '/opt/kafka/*'"

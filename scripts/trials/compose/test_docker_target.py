@@ -9,7 +9,7 @@ from compose_files import compose_file, kafka_variables
 from harness import UNTIL_CHECKED, ordeal, row, start, told, until, verdict
 from user_clusters import DNS_FAULTS, LIGHT, LINK_FAULTS, PROCESS_FAULTS, healed, kill_during_fault, one_after_another, write_plan
 
-from ordeal.testbed import projects
+from ordeal.targets.docker import projects
 
 pytestmark = [pytest.mark.long, pytest.mark.usefixtures("compose")]
 

@@ -9,7 +9,7 @@ from cluster import free_ports
 from harness import ROOT, told, until
 
 from ordeal.bench import abilities
-from ordeal.targets.kafka_files import PLUGIN
+from ordeal.targets.kafka.kafka_files import PLUGIN
 
 pytestmark = pytest.mark.long
 NAME = f"ordeal-test-{os.getpid()}"  # the name of the image, the network and the container

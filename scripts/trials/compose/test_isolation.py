@@ -13,10 +13,10 @@ from harness import UNTIL_CHECKED, ordeal, start, told
 from user_clusters import LIGHT, one_after_another, write_plan
 
 from ordeal.errors import HARNESS, OrdealError
-from ordeal.injection.agent_link import AgentLink
-from ordeal.testbed import projects
-from ordeal.testbed.compose.files import ComposeFiles
-from ordeal.testbed.compose.project import Project
+from ordeal.targets.disturbed.agent_link import AgentLink
+from ordeal.targets.docker import projects
+from ordeal.targets.docker.files import ComposeFiles
+from ordeal.targets.docker.project import Project
 
 pytestmark = [pytest.mark.long, pytest.mark.usefixtures("compose")]
 SHARED = {

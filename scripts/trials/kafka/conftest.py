@@ -3,7 +3,7 @@
 import pytest
 
 from ordeal.errors import OrdealError
-from ordeal.targets import kafka_files
+from ordeal.targets.kafka import kafka_files
 from ordeal.terminal import Terminal
 
 

@@ -9,7 +9,7 @@ import json
 import pytest
 from harness import ROOT, UNTIL_CHECKED, events, ordeal, row, told, verdict
 
-from ordeal.targets import kafka_files
+from ordeal.targets.kafka import kafka_files
 
 PLAN = """
 name: two-leaders

@@ -8,7 +8,7 @@ import pytest
 from harness import events, ordeal, row, told, verdict
 
 from ordeal.errors import OrdealError
-from ordeal.targets import kafka_files
+from ordeal.targets.kafka import kafka_files
 from ordeal.toolchain import java_runtimes
 
 DEPOSED_LEADER = """

@@ -14,7 +14,7 @@ from user_clusters import CLUSTER_ID, kafka
 
 from ordeal import paths
 from ordeal.kafka.security import OAUTH, OAUTH_CLASSES, ClientSecurity, jaas_entry
-from ordeal.targets import kafka_files
+from ordeal.targets.kafka import kafka_files
 
 PROTOCOLS = {
     "ADMIN": "PLAINTEXT",

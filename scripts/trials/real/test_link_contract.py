@@ -14,12 +14,12 @@ import pytest
 from user_clusters import one_after_another
 
 from ordeal import paths
-from ordeal.agent import network
-from ordeal.agent.impairer import Rule, with_checksum
-from ordeal.injection.agent_link import AgentLink
 from ordeal.injection.delegate import Fault
-from ordeal.injection.member_links import MemberLinks
-from ordeal.injection.members import Member
+from ordeal.targets.disturbed.agent import network
+from ordeal.targets.disturbed.agent.impairer import Rule, with_checksum
+from ordeal.targets.disturbed.agent_link import AgentLink
+from ordeal.targets.disturbed.member_links import MemberLinks
+from ordeal.targets.disturbed.members import Member
 from ordeal.testbed.nemesis import Nemesis
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="the hosts' network namespaces need root")

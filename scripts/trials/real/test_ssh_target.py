@@ -7,8 +7,8 @@ import pytest
 from harness import UNTIL_CHECKED, row, told, until, until_driving, verdict
 from user_clusters import LIGHT, LINK_FAULTS, PROCESS_FAULTS, Hosts, healed, kill_during_fault, one_after_another, write_plan
 
-from ordeal.agent.nodes import Failure
-from ordeal.agent.startup import check_start
+from ordeal.targets.disturbed.agent.nodes import Failure
+from ordeal.targets.disturbed.agent.startup import check_start
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="the hosts' network namespaces need root")
 needs_sshd = pytest.mark.skipif(not os.path.exists("/usr/sbin/sshd"), reason="sshd is not installed (openssh-server)")

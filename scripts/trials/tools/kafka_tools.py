@@ -9,7 +9,7 @@ from pathlib import Path
 
 from ordeal.errors import HARNESS, OrdealError
 from ordeal.locks import locked
-from ordeal.targets import kafka_files
+from ordeal.targets.kafka import kafka_files
 from ordeal.terminal import Terminal
 
 FETCH_S = 900

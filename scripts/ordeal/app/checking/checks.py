@@ -1,0 +1,172 @@
+"""Finds an application's anomalies, regardless of the requested guarantee. coverage.py reports what a check could have missed."""
+
+import bisect
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+
+from ordeal.app.declared.declaration import SINK
+from ordeal.app.recorded.evidence import Committed, Evidence, Input, Output, StateCheck, WrongValue
+
+
+@dataclass(frozen=True)
+class Finding:
+    input: Input
+    from_ms: int
+    to_ms: int
+    destination: int = 0
+    outputs: Sequence[Output] = ()
+    commit: Committed | None = None
+    other: Input | None = None
+    state: tuple[StateCheck, WrongValue] | None = None
+
+
+def written_at(output: Output, one: Input) -> int:
+    return output.time_ms or one.time_ms
+
+
+def missing_outputs(evidence: Evidence) -> Iterator[tuple[Input, int, bool]]:
+    """Yields the outputs that are missing although the group has committed past their input, and whether each loss is certain."""
+    open_ones = {(o.destination, number) for o in evidence.outputs if o.outcome == "open" for number in o.ids or ()}
+    unmatched = {output.destination for output in evidence.outputs if output.ids is None and output.outcome != "aborted"}
+    # An output that waits for later inputs, as in a window, is not lost.
+    newest: dict[tuple[int, str, int], int] = {}
+    for one in evidence.visible_inputs:
+        newest |= {(to, *one.places[0][:2]): one.id for to in range(len(one.expected)) if evidence.count(one, to)}
+    tail_ms = max((one.time_ms for one in evidence.visible_inputs), default=0) - evidence.settle_s * 1000
+    # An open transaction blocks a later stage, or the restoration of a state store, after the first stage has committed.
+    blocked = bool(evidence.held_up) and (evidence.stages or any(set(t.writes) - set(evidence.destinations) for t in evidence.transactions))
+    of_key = evidence.last_with_output(evidence.windows)
+    for one in evidence.visible_inputs:
+        for to in evidence.lacking(one) if evidence.passed(one) else ():
+            if not evidence.before_first_commit(one):
+                is_newest = newest.get((to, *one.places[0][:2]), 0) <= one.id
+                if to not in evidence.windows:
+                    held_back = is_newest and one.time_ms > tail_ms
+                else:  # the keys of totals are retired, so they have no later windows
+                    held_back = is_newest if to in evidence.totals else of_key.get((to, one.key), 0) <= one.id
+                yield one, to, not (held_back or blocked or to in unmatched or (to, one.id) in open_ones)
+            elif 0 < evidence.faults_from_ms < one.time_ms:
+                yield one, to, False  # the partition had no committed offset yet when the faults began
+
+
+def lost(evidence: Evidence) -> Iterator[Finding]:
+    aborted = defaultdict(list)
+    for output in evidence.outputs:
+        for number in (output.ids or ()) if output.outcome == "aborted" else ():
+            aborted[output.destination, number].append(output)
+    for one, to, certain in missing_outputs(evidence):
+        commit = evidence.passing(one)
+        if certain and (commit or evidence.checkpoints):
+            yield Finding(one, (commit or one).time_ms, (commit or one).time_ms, to, aborted[to, one.id], commit)
+
+
+def wrong_state(evidence: Evidence, sign: int) -> Iterator[Finding]:
+    """Yields the running values that are too low (-1), too high (1), or wrong in another way (0)."""
+    by_id = {one.id: one for one in evidence.inputs} if evidence.states else {}
+    for state in evidence.states:
+        for wrong in state.wrong:
+            output = evidence.outputs[wrong.output]
+            if (wrong.excess > 0) - (wrong.excess < 0) == sign and output.ids and (one := by_id.get(output.ids[0])):
+                when = one.time_ms if state.destination in evidence.totals else written_at(output, one)
+                yield Finding(one, when, written_at(output, one), state.destination, [output], state=(state, wrong))
+
+
+def _too_many(evidence: Evidence, in_sink: bool) -> Iterator[Finding]:
+    for one in evidence.visible_inputs:
+        for to, (_, most) in enumerate(one.expected):
+            if most and evidence.count(one, to) > most and (evidence.destinations[to] == SINK) == in_sink:
+                outputs = sorted(evidence.visible_outputs[to, one.id], key=lambda output: output.time_ms)
+                commit = evidence.passing(one)
+                until = outputs[most].time_ms or (commit or one).time_ms
+                yield Finding(one, written_at(outputs[0], one), until, to, outputs, commit)
+
+
+def duplicated(evidence: Evidence) -> Iterator[Finding]:
+    return _too_many(evidence, False)
+
+
+def duplicated_in_sink(evidence: Evidence) -> Iterator[Finding]:
+    return _too_many(evidence, True)
+
+
+def _in_topics(evidence: Evidence, one: Input) -> list[Output]:
+    """Returns the outputs that have a time and an order, and that certainly belong to the input."""
+    topics = (to for to, name in enumerate(evidence.destinations) if name != SINK and to not in evidence.by_content)
+    return [output for to in topics for output in evidence.visible_outputs.get((to, one.id), ())]
+
+
+def commits_and_first_outputs(evidence: Evidence) -> Iterator[tuple[Input, Committed, Output]]:
+    """Yields the inputs whose offset was committed outside of a transaction and whose first output has an append time."""
+    for one in evidence.visible_inputs:
+        outputs, commit = _in_topics(evidence, one), evidence.passing(one)
+        first = min(outputs, key=lambda output: output.time_ms, default=None)
+        if first and first.time_ms and commit and commit.producer < 0 and evidence.comparable(first.time_ms, commit.time_ms):
+            yield one, commit, first
+
+
+def ahead(evidence: Evidence) -> Iterator[Finding]:
+    """Compares broker timestamps. An application with state or several stages can do this without loss."""
+    for one, commit, first in commits_and_first_outputs(evidence):
+        if first.time_ms > commit.time_ms:
+            yield Finding(one, commit.time_ms, first.time_ms, first.destination, [first], commit)
+
+
+def aborted_and_passed(evidence: Evidence) -> list[Input]:
+    """Returns the aborted inputs that would have an output if the application read uncommitted records."""
+    parts = max((len(one.places) for one in evidence.visible_inputs), default=1)
+    complete = [one for one in evidence.inputs if one.state == "aborted" and len(one.places) == parts]
+    passed = [one for one in complete if evidence.passed(one) and not evidence.before_first_commit(one)]
+    return [one for one in passed if any(most != 0 for _, most in one.expected)]
+
+
+def of_aborted(evidence: Evidence) -> Iterator[Finding]:
+    for one in evidence.inputs:
+        for to in range(len(evidence.destinations)) if one.state == "aborted" else ():
+            if outputs := evidence.visible_outputs.get((to, one.id)):
+                yield Finding(one, written_at(outputs[0], one), written_at(outputs[0], one), to, outputs)
+                break
+
+
+def _writer(evidence: Evidence, one: Input, output: Output) -> tuple[int, int] | Committed | None:
+    """Identifies the writer of an output. Without a producer id it uses the commit, since one instance processed all its inputs."""
+    return (output.producer, output.epoch) if output.producer >= 0 else evidence.passing(one)
+
+
+def _keyed(evidence: Evidence, by_writer: bool) -> Iterator[list[tuple[Input, list[Output]]]]:
+    """Yields, per input key and output partition, the inputs in offset order with their outputs in that partition."""
+    by_key: dict[str, list[Input]] = defaultdict(list)
+    for one in evidence.visible_inputs:
+        if one.key is not None and len(one.places) == 1:
+            by_key[one.key].append(one)
+    for of_key in by_key.values():
+        runs: dict[tuple[object, ...], dict[int, tuple[Input, list[Output]]]] = defaultdict(dict)
+        for one, output in ((each, output) for each in of_key for output in _in_topics(evidence, each)):
+            if len(output.ids or ()) == 1 and (writer := _writer(evidence, one, output) if by_writer else "any"):
+                runs[*one.places[0][:2], *output.place[:2], writer].setdefault(one.places[0].offset, (one, []))[1].append(output)
+        yield from ([run[offset] for offset in sorted(run)] for run in runs.values() if len(run) > 1)
+
+
+def order_shows(evidence: Evidence, by_writer: bool) -> bool:
+    return next(_keyed(evidence, by_writer), None) is not None
+
+
+def reordered(evidence: Evidence, by_writer: bool) -> Iterator[Finding]:
+    """A key is in order if one output per input can be chosen such that their offsets ascend. Duplicates may appear anywhere.
+
+    With `by_writer`, order is checked per writer: an instance that commits first and is then paused writes after its successor.
+    """
+    for run in _keyed(evidence, by_writer):
+        before, picked = run[0][0], run[0][1][0]
+        for one, outputs in run[1:]:
+            at = bisect.bisect_right(outputs, picked.place.offset, key=lambda output: output.place.offset)
+            if at < len(outputs):
+                before, picked = one, outputs[at]
+            else:
+                early = outputs[-1]
+                yield Finding(one, written_at(early, one), written_at(picked, before), early.destination, [early, picked], other=before)
+
+
+def stuck(evidence: Evidence) -> Iterator[Finding]:
+    for one in evidence.untouched() if evidence.recovery == "stuck" else ():
+        yield Finding(one, one.time_ms, one.time_ms, evidence.lacking(one)[0])

@@ -1,0 +1,151 @@
+"""The declaration of an application: how it is started, what it reads and writes, and how that is checked."""
+
+import re
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+from ordeal.app.declared.user_code import Hooks
+from ordeal.app.inputs import Fields, InputRecord, fill
+from ordeal.errors import usage
+
+PROMISES = ("exactly-once", "effectively-once", "at-least-once", "at-most-once")  # the strongest first
+SINK = "the sink"  # the name of this destination; it is not a valid topic name
+FEED = "the feed"  # likewise, for inputs that do not go to a topic
+FEED_FORMS = "command:COMMAND, file:PATH, http:PORT/PATH or stdin"
+GROUP = "ordeal-app"
+TOTALS = "none"  # the match of outputs that name no input, and have a total per key instead
+BY_CONTENT = "content"  # the match of outputs that name no input, and are looked up in the baseline
+HTTP_SINK = "sink"  # the name of the service that provides the HTTP endpoint
+
+
+@dataclass
+class Source:
+    """A topic that Ordeal writes inputs to, or the feed of a producer."""
+
+    topic: str = "app-in"
+    key: str | None = "{key}"
+    value: str = '{"id":{id},"key":"{key}","n":{n},"amount":{amount}}'
+    python: str = ""  # a file whose make(input) returns the key, value and headers, instead of the templates
+    feed: str = ""
+
+
+@dataclass
+class Destination:
+    """A topic that the application writes to, or the sink, whose rows a command prints."""
+
+    topic: str = "app-out"
+    command: str = ""
+    http: bool = False  # Ordeal provides the sink, as an HTTP endpoint
+    match: str = ""
+    expect: str = ""
+    alternatives: list[str] = field(default_factory=list)  # a record in one of these topics counts as an output here
+    state: dict[str, str] = field(default_factory=dict)  # how each field aggregates the inputs of its key
+
+
+@dataclass
+class App:
+    command: str = ""
+    image: str = ""
+    service: str = ""  # the target sets `image` from it
+    folder: str = "."
+    env: dict[str, str | None] = field(default_factory=dict)  # None passes the variable on from Ordeal's environment
+    config: str = ""
+    python: str = ""  # the interpreter of the hooks, if it is not Ordeal's
+    instances: int = 2
+    spare: int = 1
+    group: str = ""
+    promise: str = ""
+    resume: str = ""
+    oracle: str = ""
+    ignore: list[str] = field(default_factory=list)  # JSON fields that are not compared with the baseline
+    ordered: bool = True
+    inputs: list[Source] = field(default_factory=lambda: [Source()])
+    outputs: list[Destination] = field(default_factory=lambda: [Destination()])
+    joined: bool = False
+    keys: int = 50
+    rate: int = 300
+    adaptive_rate: bool = False  # on unless a rate is given
+    aborted: bool = True
+    poison: int = 0  # one input in so many cannot be parsed
+    bootstrap: str = ""
+    services: dict[str, str] = field(default_factory=dict)  # their addresses
+    service_commands: dict[str, str] = field(default_factory=dict)  # of the services that Ordeal starts
+    hosts: dict[str, str] = field(default_factory=dict)  # the addresses of host names
+    start_s: int = 60
+    settle_s: int = 10
+    patience_s: int = 120
+
+    @classmethod
+    def of(cls, stored: dict[str, Any]) -> "App":
+        """Restores the result of dataclasses.asdict(), which a trial's spec contains."""
+        app = cls(**stored)
+        app.inputs, app.outputs = [Source(**one) for one in stored["inputs"]], [Destination(**one) for one in stored["outputs"]]
+        return app
+
+    @property
+    def topics(self) -> list[str]:
+        return [*(source.topic for source in self.inputs if not source.feed), *self.output_topics]
+
+    @property
+    def output_topics(self) -> list[str]:
+        alternatives = dict.fromkeys(name for to in self.outputs for name in to.alternatives)
+        return [*(to.topic for to in self.outputs if to.topic != SINK), *alternatives]
+
+    @property
+    def is_fed(self) -> bool:
+        return any(source.feed for source in self.inputs)
+
+    @property
+    def is_without_offsets(self) -> bool:
+        return self.resume in ("checkpoints", "shares")
+
+    @property
+    def has_http_sink(self) -> bool:
+        return any(to.http for to in self.outputs)
+
+    @property
+    def hooks(self) -> Hooks:
+        return Hooks(Path(self.folder), self.python)
+
+    def fields_of(self, number: int) -> Fields:
+        """If outputs may name no input, keys are retired, so that a wrong value points to a few inputs and is never overwritten."""
+        return Fields.of(number, self.keys, bool(self.oracle) or any(to.match == TOTALS for to in self.outputs))
+
+
+def maker(source: Source, hooks: Hooks) -> Callable[[Fields], InputRecord]:
+    def from_templates(fields: Fields) -> InputRecord:
+        values = {name: str(value) for name, value in vars(fields).items()}
+        return None if source.key is None else fill(source.key, values).encode(), fill(source.value, values).encode(), {}
+
+    if not source.python:
+        return from_templates
+    make = hooks.function(source.python, "make")
+
+    def as_bytes(value: object) -> bytes:
+        if not isinstance(value, str | bytes):
+            raise usage(f"{source.python}: make() returned {value!r} where str or bytes is expected", "see docs/reference/application.md")
+        return value.encode() if isinstance(value, str) else value
+
+    def from_python(fields: Fields) -> InputRecord:
+        made = make(fields)
+        made = made if isinstance(made, dict) else {"value": made}
+        key, headers = made.get("key", from_templates(fields)[0]), made.get("headers") or {}
+        if not isinstance(headers, dict):
+            raise usage(
+                f"{source.python}: make() returned {headers!r} as headers, where a dict is expected", "see docs/reference/application.md"
+            )
+        return None if key is None else as_bytes(key), as_bytes(made.get("value")), {str(k): as_bytes(v) for k, v in headers.items()}
+
+    return from_python
+
+
+def parse_feed(how: str) -> tuple[str, str]:
+    kind, _, argument = how.partition(":")
+    port = re.fullmatch(r"(\d{1,5})(/[!-~]*)?", argument)
+    if how != "stdin" and not (
+        argument.strip() and (kind in ("command", "file") or (kind == "http" and port and 0 < int(port[1]) < 65536))
+    ):
+        raise usage(f"feed '{how}' is not valid; use {FEED_FORMS}", "see docs/reference/application.md")
+    return kind, argument

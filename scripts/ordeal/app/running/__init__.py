@@ -1,0 +1,1 @@
+"""Runs an application in a trial: its instances, services and inputs, the warm-up, the drain and the collection of evidence."""
