@@ -110,6 +110,14 @@ def test_a_count_is_inferred_although_it_is_lost_when_its_partition_moves(moved,
     assert violated(assess(recording, "at-least-once")) == ({"app-state-lost": 3} if inferred else {})
 
 
+@pytest.mark.parametrize(("serials", "ends"), [((1100,), False), ((1100, 1150), False), ((1100, 1150, 1199), True)])
+def test_the_warm_up_outlasts_a_backlog_that_a_cache_has_coalesced(serials, ends):
+    recording = with_values([serial + 1 if serial in serials else None for serial in range(1200)], how="")
+    recording.app.outputs[0].expect = "last"
+    assert Warmup(recording.collector).poll(recording.logs, 10**9, False) == ends
+    assert recording.app.outputs[0].state == ({"total": "count"} if ends else {})
+
+
 def test_a_whole_value_may_be_a_long():
     recording = Recording(3, outputs=[Destination(match="header:id", expect="1")])
     for serial in range(3):

@@ -38,6 +38,10 @@ class States:
     def can_infer(self, to: int) -> bool:
         return any(sum((to, one.id) in self._outputs for one in run) >= RUN_MIN for run, _ in self._runs(to))
 
+    def is_coalescing(self, to: int) -> bool:
+        """Whether a key has enough inputs but too few outputs. A cache turns the backlog of a slow start into one output per key."""
+        return any(len(run) >= RUN_MIN > sum((to, one.id) in self._outputs for one in run) > 0 for run, _ in self._runs(to))
+
     def infer(self, to: int, rebalances_ms: Sequence[int] = ()) -> dict[str, str]:
         """Returns the fields whose values are explained by a count or a sum. Call it before any fault."""
         if not self.can_infer(to) or len(self._app.inputs) > 1:

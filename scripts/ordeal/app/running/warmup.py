@@ -58,8 +58,8 @@ class Warmup:
         if not (self._is_like_baseline(evidence, last) if self.app.oracle else self._settle_expectations(evidence, records, now_ms, last)):
             return False
         states = States(self.app, evidence, records)
-        undecided = any(not (to.state or to.match == BY_CONTENT or states.can_infer(number)) for number, to in enumerate(self.app.outputs))
-        if undecided and not last and len(_sample(evidence, now_ms, [])) < inputs.AMOUNTS:
+        undecided = [n for n, to in enumerate(self.app.outputs) if not (to.state or to.match == BY_CONTENT or states.can_infer(n))]
+        if undecided and not last and (len(_sample(evidence, now_ms, [])) < inputs.AMOUNTS or any(map(states.is_coalescing, undecided))):
             return False  # a running value is inferred only from several outputs of one key
         self._settle_state(states, evidence, [one.time_ms for one in logs.generations[self.app.group]])
         return True
