@@ -430,7 +430,8 @@ class HeartbeatGroupModel final : public Model {
       const Partitions held = by_name(found->assignment.topic_partitions);
       const auto owned = std::views::keys(member.owned);
       const Partitions expected = kShared ? member.assigned : Partitions(owned.begin(), owned.end());
-      require(found->member_epoch == member.epoch && held == expected, kMembership,
+      const bool omits_revoking = !client_->is_ordeal() && held == member.assigned;  // as Kafka 4.2 does
+      require(found->member_epoch == member.epoch && (held == expected || omits_revoking), kMembership,
               fmt::format("{} received epoch {} and partitions [{}], but the coordinator has epoch {} and [{}]",
                           member.id, member.epoch, names_of(expected), found->member_epoch, names_of(held)));
     }

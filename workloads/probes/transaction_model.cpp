@@ -333,7 +333,7 @@ class TransactionModel final : public Model {
     producer->since = began;
     const auto response = co_await send_end(producer, producer->identity, true);
     client_->expect_refusal(response.error_code, kTxnFencing, "a commit after the timeout");
-    co_await bump_epoch(producer);
+    co_await (client_->is_ordeal() ? bump_epoch(producer) : restart(producer));  // Kafka 4.0 fences the producer
   }
 
   env::Task<> act_as_zombie(Producer* producer, Identity zombie) {

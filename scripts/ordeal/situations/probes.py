@@ -31,7 +31,7 @@ SITUATIONS = {
 }
 # The oldest API versions and feature levels that the models describe. Those of all probes are Kafka 3.8's.
 OF_ALL = {"Produce": 11, "Fetch": 12, "ListOffsets": 7, "Metadata": 12, "OffsetCommit": 9, "OffsetFetch": 8, "ListGroups": 5}
-OF_CONSUMER_GROUPS = {"ConsumerGroupHeartbeat": 1, "ConsumerGroupDescribe": 1, "group.version": 1}
+OF_CONSUMER_GROUPS = {"ConsumerGroupHeartbeat": 1, "ConsumerGroupDescribe": 1, "OffsetCommit": 10, "group.version": 1}
 OF_SHARE_GROUPS = {"ShareFetch": 2, "DescribeShareGroupOffsets": 1, "share.version": 1}
 NEEDS = {
     "probe-log": {"DeleteRecords": 2, "OffsetForLeaderEpoch": 2},
@@ -69,7 +69,8 @@ def obstacle(cluster: Cluster, situation: str, broker_settings: Collection[str])
             return f"the brokers do not support version {oldest} of {name}"
     if cluster.uses_zookeeper:
         return "the models do not cover clusters with ZooKeeper"
-    if others := [key for key in broker_settings if not settings.matches(key, MODELLED_SETTINGS + HARMLESS_SETTINGS)]:
+    unrelated = () if NEEDS.get(situation) is OF_CONSUMER_GROUPS else ("group.consumer.*",)
+    if others := [key for key in broker_settings if not settings.matches(key, MODELLED_SETTINGS + HARMLESS_SETTINGS + unrelated)]:
         return f"the models assume the default of {others[0]}"
     if cluster.guest_prefix and not broker_settings:
         return "the brokers did not report their settings"
