@@ -8,7 +8,7 @@ import re
 DISK = {"eio": "fails with an I/O error", "enospc": "fails for lack of space", "short_write": "writes fewer bytes than requested", "stall": "hangs until healed",
         "slow": "is slow", "lie": "acknowledges a sync without persisting the data", "flip": "has a bit flipped", "full": "is full", "wipe": "loses all its data"}
 PLAIN = {"run": "run for {}", "kill": "kill {}", "start": "start {}", "stop": "shut down {} cleanly", "power_cut": "power off {}, which loses unsynced data",
-         "pause": "pause {}", "resume": "resume {}", "release": "release the messages held as {}", "disk_heal": "end the disk faults of {}",
+         "pause": "pause {}", "resume": "resume {}", "release": "release the messages held as {0}, or heal that fault", "disk_heal": "end the disk faults of {}",
          "clients": "producers {}", "expect": "assert that {}"}
 
 
@@ -41,6 +41,9 @@ def _sentence(verb: str, value, step: dict) -> str:
         within = f", for at most {step['within']}" if step.get("within") else ""
         exact = ", checked after every simulator step" if step.get("every") == "step" else ""
         return f"wait until {value}{within}{exact}"
+    if verb == "fault" or "." in str(verb):
+        rest = {key: one for key, one in step.items() if key != verb}
+        return " ".join([_value(value) if verb == "fault" else f"{verb} {_value(value)}", _value(rest)]).rstrip()
     if verb == "crash":
         how = "loses power" if step.get("kind", "power") == "power" else "crashes"
         return f"{value} {how} during its {_ordinal(step.get('call', 1))} mutating file operation" + (f" on {step['path']}" if step.get("path") else "")

@@ -266,6 +266,16 @@ Step Parser::step(const Node& node, const std::string& path) {
         "{} and {} must be separate steps", spec->name, verb.name));
     spec = &verb;
   }
+  std::string written = spec == nullptr ? "" : std::string(spec->name);
+  for (const plan::FaultKind& kind : plan::kFaultKinds) {
+    known.emplace_back(kind.name);
+    if (!node[known.back()].IsDefined()) continue;
+    if (spec != nullptr && (spec->name != "wait" || kind.name != "quorum.voters"))
+      reader_.complain(node, path, fmt::format("{} and {} must be separate steps", written, kind.name));
+    written = kind.name;
+    spec = verb_of_fault(kind.name);
+    if (spec == nullptr) reader_.complain(node, path, written + " is supported only in plans");
+  }
   if (spec == nullptr) {
     std::string given;
     for (const auto& entry : node) given = given.empty() ? entry.first.Scalar() : given;
@@ -276,23 +286,33 @@ Step Parser::step(const Node& node, const std::string& path) {
   out.arguments = nlohmann::ordered_json::object();
   const auto take = [&](Fields& from, const Field& field, nlohmann::ordered_json& to) {
     const auto value = from.get(std::string(field.key), std::string(field.alias));
-    if (!value && field.required) reader_.complain(node, path, fmt::format("{} needs {}", spec->name, field.key));
+    if (!value && field.required) reader_.complain(node, path, fmt::format("{} needs {}", written, field.key));
     if (!value) return;
     nlohmann::ordered_json read = argument(field, *value, from.path(field.key), out);
     if (field.kind != Kind::steps) to[std::string(field.key)] = std::move(read);
   };
   const std::string verb(spec->name);
-  const Node value = *fields.get(verb);
+  const Node value = *fields.get(written);
   if (spec->kind == Kind::mapping) {
     nlohmann::ordered_json inner = nlohmann::ordered_json::object();
-    Fields inside(reader_, value, fields.path(verb));
+    Fields inside(reader_, value, fields.path(written));
     for (const Field& field : spec->fields) take(inside, field, inner);
     inside.finish();
     out.arguments[verb] = std::move(inner);
+  } else if (written != verb) {  // the value is the target of the fault
+    out.arguments[verb] = written;
+    if (value.IsMap()) {
+      Fields ends(reader_, value, fields.path(written));
+      for (const char* end : {"from", "to"}) take(ends, {end}, out.arguments);
+      ends.finish();
+    } else {
+      out.arguments["on"] = argument({"on"}, value, fields.path(written), out);
+    }
   } else {
     out.arguments[verb] = argument({spec->name, spec->kind, true, spec->choices}, value, fields.path(verb), out);
   }
-  for (const Field& field : spec->beside) take(fields, field, out.arguments);
+  for (const Field& field : spec->beside)
+    if (!out.arguments.contains(field.key)) take(fields, field, out.arguments);
   fields.finish();
   if (out.verb == "fault" && !reader_.error()) {
     const plan::Step fault = faults_of(out).front().step;

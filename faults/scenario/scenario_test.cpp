@@ -52,6 +52,27 @@ script:
   - elect: {partition: t/0, unclean: true}
 )yaml";
 
+TEST_CASE("a fault's name in the catalog is a verb") {
+  const auto read = [](const std::string& step) {
+    const auto parsed = parse_scenario("script:\n- " + step, "s.yaml");
+    return parsed ? to_yaml(*parsed) : "rejected " + parsed.error().text;
+  };
+  const std::pair<std::string, std::string> same[] = {
+      {"proc.kill: leader(t/0)", "{fault: proc.kill, on: leader(t/0)}"},
+      {"{net.delay: {from: n1, to: n2}, params: {by: 1s}, as: x}", "{fault: net.delay, from: n1, to: n2, params: {by: 1s}, as: x}"},
+      {"{quorum.voters: {add: n3}, wait: false}", "{voters: {add: n3}, wait: false}"},
+      {"partition.elect: {partition: t/0}", "elect: {partition: t/0}"}};
+  for (const auto& [named, older] : same) {
+    CHECK(read(named) == read(older));
+    CHECK(!read(named).starts_with("rejected"));
+  }
+  CHECK(read("proc.kil: n1").contains("proc.kill"));
+  CHECK(read("pod.delete: n1").contains("only in plans"));
+  CHECK(read("{proc.kill: n1, proc.pause: n2}").contains("separate steps"));
+  CHECK(read("{proc.kill: n1, on: n2}").starts_with("rejected"));
+  CHECK(read("net.reset: {from: n1, too: n2}").contains("s.yaml:2:"));
+}
+
 TEST_CASE("a scenario is read, printed and read again without a change") {
   const auto first = parse_scenario(kEverything, "all.yaml");
   REQUIRE_MESSAGE(first.has_value(), first.error().text);

@@ -1,5 +1,8 @@
 #include "faults/scenario/verbs.h"
 
+#include <algorithm>
+#include <map>
+
 #include "faults/plan/plan.h"
 
 namespace ordeal::scenario {
@@ -197,6 +200,13 @@ const std::vector<VerbSpec>& verbs() {
       {"if", Kind::condition, {}, {{"then", Kind::steps, true, {}}, {"else", Kind::steps, false, {}}}, {}},
   };
   return table;
+}
+
+const VerbSpec* verb_of_fault(std::string_view name) {
+  static const std::map<std::string_view, std::string_view> requests{
+      {"partition.elect", "elect"}, {"partition.move", "move"}, {"topic.set", "alter"}, {"quorum.voters", "voters"}};
+  if (!requests.contains(name) && std::ranges::count(fault_names(), name) == 0) return nullptr;
+  return &*std::ranges::find(verbs(), requests.contains(name) ? requests.at(name) : "fault", &VerbSpec::name);
 }
 
 }  // namespace ordeal::scenario

@@ -44,5 +44,6 @@ struct VerbSpec {
 };
 
 const std::vector<VerbSpec>& verbs();
+const VerbSpec* verb_of_fault(std::string_view name);  // for a name of the catalog; null if only plans have that fault
 
 }  // namespace ordeal::scenario
