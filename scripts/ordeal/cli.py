@@ -12,55 +12,65 @@ import sys
 import textwrap
 
 from ordeal import __version__, paths, runs
+from ordeal.brief_help import BriefHelp, usage_of
 from ordeal.errors import HARNESS, INTERRUPTED, USAGE, OrdealError, meant
 from ordeal.printable import error_text
 from ordeal.terminal import Terminal
 
-COMMANDS = {
-    "run": "run a fault-injection trial on real processes",
-    "compare": "find out whether one build, setting or program fails more often than another",
-    "bisect": "find the first Kafka release or build that changes the verdict",
-    "broker": "start a disposable broker for your tests",
-    "balance": "balance the replicas and leaders of a running cluster, or drain a broker",
-    "sim": "run deterministic simulations of a cluster",
-    "replay": "repeat a trial or a simulation",
-    "shrink": "minimize a failing simulation",
-    "check": "check a recorded history",
-    "plans": "list the built-in fault plans, or print one",
-    "faults": "list the faults that plans and scenarios can inject",
-    "corpus": "test the checker against known bugs",
-    "conform": "compare a broker's responses with Apache Kafka's",
-    "truth": "test the checker against configurations with known outcomes",
-    "bench": "run benchmarks",
-    "soak": "run many trials or simulations, resumably",
-    "merge": "merge the shards of a soak test",
-    "trends": "show verdicts, coverage and recovery times over many runs",
-    "clean": "remove the containers, topics and groups that earlier trials have left",
-    "report": "render the report of a run again",
-    "test": "run Ordeal's tests",
-    "doctor": "check whether this machine can run trials",
-    "build": "build the programs",
-    "mutate": "measure the simulator's search with random changes of the broker",
-    "lint": "run the formatters, linters and type checker",
-    "docs": "regenerate the reference pages of the manual",
-    "package": "build the wheel",
+GROUPS = {
+    "most used": {
+        "run": "run a fault-injection trial on real processes",
+        "broker": "start a disposable broker for your tests",
+        "compare": "find out whether a build, setting or program fails more than another",
+        "check": "check a recorded history",
+        "doctor": "check whether this machine can run trials",
+    },
+    "plan and inspect trials": {
+        "plans": "list the built-in fault plans, or print one",
+        "faults": "list the faults that plans and scenarios can inject",
+        "replay": "repeat a trial or a simulation",
+        "report": "render the report of a run again",
+        "clean": "remove the containers, topics and groups that earlier trials have left",
+    },
+    "search at scale": {
+        "sim": "run deterministic simulations of a cluster",
+        "shrink": "minimize a failing simulation",
+        "soak": "run many trials or simulations, resumably",
+        "bisect": "find the first Kafka release or build that changes the verdict",
+        "merge": "merge the shards of a campaign",
+        "trends": "show verdicts, coverage and recovery times over many runs",
+    },
+    "measure and operate brokers": {
+        "conform": "compare a broker's responses with Apache Kafka's",
+        "bench": "run benchmarks",
+        "balance": "balance the replicas and leaders of a running cluster, or drain a broker",
+    },
+    "develop Ordeal": {
+        "corpus": "test the checker against known bugs",
+        "truth": "test the checker against configurations with known outcomes",
+        "mutate": "measure the simulator's search with random changes of the broker",
+        "test": "run Ordeal's tests",
+        "build": "build the programs",
+        "lint": "run the formatters, linters and type checker",
+        "docs": "regenerate the reference pages of the manual",
+        "package": "build the wheel",
+    },
 }
+COMMANDS = {name: text for group in GROUPS.values() for name, text in group.items()}
 OF_A_CHECKOUT = ("test", "build", "mutate", "lint", "docs", "package")
 WRITING_TO_IT = ("record", "ledger", "document", "describe")  # options
 
 TOP_HELP = """ordeal {version}: Jepsen-style fault injection for Kafka-protocol clusters
-It kills, pauses and partitions brokers, then checks the history for lost, duplicated and reordered records.
 
-usage: ./ordeal COMMAND [options]        ./ordeal COMMAND --help shows its options and an example
+usage: ./ordeal COMMAND [options]     COMMAND -h is brief, --help is complete
 
-commands:
+  ./ordeal run                        three brokers under faults, and a verdict
+  ./ordeal run --app 'python app.py'  the same for your application
+
 {commands}
 
-start here:
-  ./ordeal run                 inject faults into three brokers and get a verdict and a report
-  ./ordeal broker              start a broker for your tests; Ctrl-C stops it
-
-common options: {yes}--json prints machine-readable output
+shell completion: eval "$(./ordeal --completion bash)", or zsh
+{yes}--json prints machine-readable output
 exit codes: 0 pass · 1 violation · 2 unknown · 3 harness failure · 64 bad usage
 """
 
@@ -90,9 +100,12 @@ class Parser(argparse.ArgumentParser):
 
     def __init__(self, command: str, description: str, example: str):
         super().__init__(prog=f"ordeal {command}", description=description, epilog=f"example:\n{example}",
-                         formatter_class=HelpFormatter, allow_abbrev=False)
+                         formatter_class=HelpFormatter, allow_abbrev=False, add_help=False)
+        self.add_argument("-h", action=BriefHelp, nargs=0, dest="help", default=argparse.SUPPRESS, help="show the common options and examples")
+        self.add_argument("--help", action="help", help="show this text")
 
     def format_help(self) -> str:
+        self.usage = usage_of(self)
         return paths.spelt(super().format_help())
 
     def error(self, message: str):
@@ -105,18 +118,39 @@ class Parser(argparse.ArgumentParser):
         raise SystemExit(USAGE)
 
 
-def top_help() -> str:
-    rows = "\n".join(f"  {name:<9} {text}" for name, text in COMMANDS.items() if not (paths.INSTALLED and name in OF_A_CHECKOUT))
-    return paths.spelt(TOP_HELP.format(version=__version__, commands=rows, yes="" if paths.INSTALLED else "--yes installs missing packages without a prompt; "))
+def top_help(brief: bool = False) -> str:
+    rows = []
+    for title, group in GROUPS.items():
+        names = [name for name in group if not (paths.INSTALLED and name in OF_A_CHECKOUT)]
+        rows += [f"{title}: {', '.join(names)}"] if brief and rows else [f"{title}:", *(f"  {name:<9} {group[name]}" for name in names)]
+    return paths.spelt(TOP_HELP.format(version=__version__, commands="\n".join(rows), yes="" if paths.INSTALLED else "--yes installs missing packages; "))
+
+
+def _completion(argv: list[str]) -> int:
+    import shtab
+
+    own = Parser("--completion", "Print a completion script for a shell.", '  eval "$(./ordeal --completion bash)"')
+    own.add_argument("shell", choices=("bash", "zsh"), help="the shell")
+    shell, top = own.parse_args(argv).shell, argparse.ArgumentParser(prog="ordeal")
+    commands = top.add_subparsers(dest="command")
+    for name in (name for name in COMMANDS if not (paths.INSTALLED and name in OF_A_CHECKOUT)):
+        parser = importlib.import_module(f"ordeal.commands.{name}").parser()
+        for action in commands.add_parser(name, parents=[parser], add_help=False, help=COMMANDS[name])._actions:
+            if action.nargs != 0 and not action.choices:
+                action.complete = shtab.FILE
+    print(shtab.complete(top, shell))
+    return 0
 
 
 def main(argv: list[str]) -> int:
     if not argv or argv[0] in ("-h", "--help", "help"):
-        print(top_help(), end="")
+        print(top_help(brief=argv[:1] in ([], ["-h"])), end="")
         return 0 if argv else USAGE
     if argv[0] == "--version":
         print(f"ordeal {__version__}")
         return 0
+    if argv[0] == "--completion":
+        return _completion(argv[1:])
     if argv[0] not in COMMANDS:
         sys.stderr.write(error_text(f"there is no command '{argv[0]}'{meant(argv[0], COMMANDS)}", f"{paths.COMMAND} --help"))
         return USAGE

@@ -177,7 +177,7 @@ def test_bad_usage_is_refused_before_anything_is_asked(words, said, tmp_path):
 
 
 def test_bootstrap_is_an_option_of_that_target_only(tmp_path):
-    done = ordeal(tmp_path / "runs", "run", "--bootstrap", "a:1")
+    done = ordeal(tmp_path / "runs", "run", "--target", "ordeal", "--bootstrap", "a:1")
     assert done.returncode == USAGE and "--bootstrap needs --target external" in done.stderr
 
 

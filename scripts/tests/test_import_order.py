@@ -16,7 +16,7 @@ PACKAGE = ROOT / "scripts" / "ordeal"
 LAYERS = (
     "_moved errors printable capacity locks tail",
     "paths arguments confinement kafka tokens",
-    "terminal checkout facts runs reports credentials",
+    "brief_help terminal checkout facts runs reports credentials",
     "toolchain testbed cli",
     "config throwaway balance lint __main__",
     "layout api package injection situations",

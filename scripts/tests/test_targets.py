@@ -74,7 +74,7 @@ def test_every_target_is_found_by_its_name_and_its_options_are_its_own():
 
 @pytest.mark.parametrize("words, said", [
     (["--target", "kafak"], "did you mean kafka?"),
-    (["--kafka-version", "4.2.0"], "--kafka-version needs --target kafka"),
+    (["--target", "ordeal", "--kafka-version", "4.2.0"], "--kafka-version needs --target kafka"),
     (["--target", "kafka", "--mutate", "hw-early"], "Apache Kafka does not support mutations"),
     (["--target", "kafka", "--kafka-home", "no-such-folder"], "there is no libs/kafka_2.13-*.jar"),
     (["--target", "kafka", "--kafka-home", "x", "--kafka-version", "4.2.0"], "--kafka-home already determines the version"),

@@ -85,7 +85,7 @@ def _tools() -> list[Finding]:
         _tool("chromium", EXTRA, "the report's browser test fails", "chromium", "--version"),
         _tool("java", EXTRA, "--target kafka and --client java are unavailable; the Java client test and the dump-log comparison fail", "java", "-version"),
         _tool("maven", EXTRA, "--target kafka needs --kafka-home; --client java cannot be built, and its tests fail", "mvn", "--version"),
-        _tool("docker engine", EXTRA, "--target compose is unavailable; its tests start their own engine if permitted, and are skipped otherwise", "docker", "version", "--format", "{{.Server.Version}}"),
+        _tool("docker engine", EXTRA, "--target ordeal-containers is unavailable; its tests start their own engine if permitted, and are skipped otherwise", "docker", "version", "--format", "{{.Server.Version}}"),
     ]
 
 

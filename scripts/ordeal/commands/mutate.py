@@ -66,7 +66,8 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
         return PASS
     built, planted = mutant_build.prepare(sample, arguments.revision, terminal) if sample or arguments.revision else (None, set())
     program = str(built / "ordeal-sim") if built else simulator.program()
-    own, rows = ledger.OwnLedger("mutate", arguments.out, ledger.fingerprint([runner.identity_of(arguments), program], ())), []
+    rows: list[Row] = []
+    own = ledger.OwnLedger("mutate", arguments.out, ledger.fingerprint([runner.identity_of(arguments), program], ()))
     first = own.new_seed if arguments.first is None else arguments.first
     options = ["--budget", f"{arguments.budget:g}s", "--first", str(first), *["--no-futures"] * arguments.no_futures]
     aims = changed.nearest_points([(one.file, one.line) for one in sample], changed.edges_by_line(program)) if arguments.changed else {}

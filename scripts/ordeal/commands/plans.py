@@ -35,6 +35,7 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
     if arguments.json:
         print(json.dumps({"exit": PASS, "plans": [asdict(plan) | {"yaml": catalog.plan_text(plan.name)} for plan in found]}))
         return PASS
-    listing.show(terminal, "Built-in plans:", [(plan.name, plan.description) for plan in found])
+    for purpose, some in catalog.by_purpose(found).items():
+        listing.show(terminal, f"{purpose}:", [(plan.name, plan.description) for plan in some])
     terminal.line("next: ./ordeal run --plan NAME runs a plan, and ./ordeal plans NAME prints it")
     return PASS

@@ -14,8 +14,8 @@ def parser() -> Parser:
     p = Parser("run", "Run a fault-injection trial on real processes. Ordeal starts the brokers, runs a workload with Kafka clients "
                       "and injects faults. It then heals the faults, reads back every partition, checks the history and writes a "
                       "report.\nOptions override the plan, and the plan overrides the defaults.",
-               "  ./ordeal run --seed 7\n  ./ordeal run --plan acks1-loss --promise durable\n  ./ordeal run --workload eos --order at-least-once\n"
-               "  ./ordeal run --app 'java -jar pipeline.jar' --promise exactly-once\n"
+               "  ./ordeal run --kafka-version 4.4.0 --time 5m\n  ./ordeal run --app 'java -jar pipeline.jar' --promise exactly-once\n"
+               "  ./ordeal run --compose compose.yaml\n  ./ordeal run --plan acks1-loss --promise durable\n"
                "  ./ordeal run --scenario repl.ignore_fetch_leader_epoch --target kafka\n"
                "  ./ordeal run --time 2m --nodes 5 --rate 20000 --set log.segment.bytes=1048576")
     options.add_trial_options(p)

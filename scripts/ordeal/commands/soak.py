@@ -34,7 +34,7 @@ def parser() -> Parser:
     p.add_argument("--hours", type=float, metavar="H", help="--max-time, in hours")
     p.add_argument("--first", "--first-seed", type=int, metavar="N", help="the first seed (default 1; with --ledger, the seed after the last one recorded for this commit)")
     p.add_argument("--name", default="default", help="the name of the ledger; use the same name to resume (default: default)")
-    p.add_argument("--sim", action="store_true", help="run generated simulations instead of trials on real processes")
+    p.add_argument("--sim", action="store_true", help="run simulations instead of trials")
     p.add_argument("--seeds", type=positive, metavar="N", help="with --sim: the number of seeds (default 1000)")
     p.add_argument("--ledger", action="store_true", help="with --sim: record the seeds for this commit in docs/ledger.json")
     p.add_argument("--corpus", metavar="DIR", help=f"with --sim: {sweeps.CORPUS_HELP}")

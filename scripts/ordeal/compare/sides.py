@@ -35,7 +35,7 @@ def _expand(word: str) -> list[str]:
     client, _, version = word.partition("@")
     if word == "default":
         return []
-    if word in targets.all_targets() or word.endswith(".py"):
+    if word in (*targets.all_targets(), *targets.OLDER_NAMES) or word.endswith(".py"):
         return ["--target", word]
     if client in clients.CHOICES:
         return ["--client", client, *(["--client-version", version] if version else [])]

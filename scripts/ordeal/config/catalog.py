@@ -222,6 +222,18 @@ def plan_text(name: str) -> str:
     return (paths.PLANS / f"{name}.yaml").read_text(encoding="utf-8")
 
 
+def by_purpose(found: list[BuiltinPlan]) -> dict[str, list[BuiltinPlan]]:
+    general = ("situations", "mixed", "app", "kills", "pauses", "partitions", "links", "messages", "power", "disks", "clocks", "everything")
+    of_a_bug = ("acks1-loss", "deaf-follower", "delivery-timeouts", "double-failover", "forgetful-leader", "hard-of-hearing", "late-end",
+                "late-proposal", "lone-tail", "lonely-leader", "longer-follower", "lost-replies", "outsider", "short-heir", "truth",
+                "turncoats", "zombie-controller", "zombie-leader")  # fmt: skip
+    return {
+        "General plans": [plan for name in general for plan in found if plan.name == name],
+        "Plans for one feature or target": [plan for plan in found if plan.name not in general + of_a_bug],
+        "Plans that aim at one bug or loss": [plan for plan in found if plan.name in of_a_bug],
+    }
+
+
 def builtin_plans() -> list[BuiltinPlan]:
     found = []
     for name in plans.names():

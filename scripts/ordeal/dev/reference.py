@@ -125,7 +125,7 @@ def pages(commands: list[Command]) -> dict[Path, str]:
         "commands": commands,
         "faults": catalog.faults(),
         "parameters": catalog.PARAMETERS,
-        "plans": catalog.builtin_plans(),
+        "plans": catalog.by_purpose(catalog.builtin_plans()),
         "areas": _property_areas(),
         "allowances": catalog.printed_table("ordeal-check", "--allowances"),
         "situations": situations,

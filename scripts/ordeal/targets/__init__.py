@@ -1,6 +1,6 @@
 """The brokers that a trial can be held with, by the name that --target takes.
 
-A target is one module of this folder that has `TARGET`, a subclass of base.Target; nothing else names it. One of somebody
+A target is one module or package of this folder that has `TARGET`, a subclass of base.Target; nothing else names it. One of somebody
 else's is such a file anywhere, by its path (`--target mine.py`). Modules are imported only for the options of `run` and `soak`,
 so they must not import anything heavy at the top.
 """
@@ -14,6 +14,9 @@ from ordeal.errors import meant, usage
 from ordeal.targets.base import Target
 
 DEFAULT = "ordeal"
+OLDER_NAMES = {"compose": "ordeal-containers"}
+# --bootstrap is last, because several targets take it.
+IMPLIED_BY = {"compose": "docker", "containers": "docker", "inventory": "ssh", "pods": "kubernetes", "kafka_version": "kafka", "kafka_home": "kafka", "bootstrap": "external"}
 
 
 def all_targets() -> dict[str, type[Target]]:
@@ -28,7 +31,7 @@ def all_targets() -> dict[str, type[Target]]:
 def find(name: str) -> type[Target]:
     if name.endswith(".py"):
         return from_file(Path(name))
-    known = all_targets()
+    known, name = all_targets(), OLDER_NAMES.get(name, name)
     if name not in known:
         raise usage(f"there is no target '{name}'{meant(name, known)}", f"one of: {', '.join(known)}")
     return known[name]
@@ -50,11 +53,23 @@ def from_file(path: Path) -> type[Target]:
     return target
 
 
-def add_options(p, without: str = "", for_trials: bool = False) -> None:
-    offered = {name: target for name, target in all_targets().items() if for_trials or not target.only_for_trials}
-    p.add_argument("--target", metavar="NAME", help=f"the broker under test: {', '.join(offered)} (default {DEFAULT})")
-    for target in offered.values():
-        if target.name != without:
+def chosen(arguments) -> str:
+    return arguments.target or next((name for option, name in IMPLIED_BY.items() if getattr(arguments, option, None)), DEFAULT)
+
+
+def add_options(p, without: str = "") -> None:
+    add_choice(p)
+    add_own_options(p, without)
+
+
+def add_choice(p, for_trials: bool = False) -> None:
+    offered = [name for name, target in all_targets().items() if for_trials or not target.only_for_trials]
+    p.add_argument("--target", metavar="NAME", help=f"the broker under test: {', '.join(offered)} (default {DEFAULT}{', or the one whose options are given' * for_trials})")
+
+
+def add_own_options(p, without: str = "", for_trials: bool = False) -> None:
+    for target in all_targets().values():
+        if target.name != without and (for_trials or not target.only_for_trials):
             target.add_options(p)
 
 

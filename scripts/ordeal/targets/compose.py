@@ -1,4 +1,4 @@
-"""Our own brokers in containers: `--target compose`. The image is compose/Dockerfile's, made from the built broker."""
+"""Our own brokers in containers: `--target ordeal-containers`. The image is compose/Dockerfile's, made from the built broker."""
 
 import os
 import subprocess
@@ -14,7 +14,7 @@ USER = 1000  # of the image
 
 
 class ComposeBrokers(Target):
-    name = "compose"
+    name = "ordeal-containers"
     tells_settings = True
     title = "ordeal in containers"
     hosting = "containers"
@@ -28,7 +28,7 @@ class ComposeBrokers(Target):
         self._containers = Containers()
 
     def make_ready(self, terminal: Terminal) -> None:
-        self._containers.make_ready(terminal, "--target compose")
+        self._containers.make_ready(terminal, "--target ordeal-containers")
 
     def prepare(self, run: Path) -> None:
         for node in self.nodes():

@@ -1,4 +1,4 @@
-"""Runs a trial's hosts as Docker containers, for brokers (`--target compose`) and for a user's image (`--app-image`).
+"""Runs a trial's hosts as Docker containers, for brokers (`--target ordeal-containers`) and for a user's image (`--app-image`).
 
 A host is two containers. The first only waits (`cat`) and holds a network namespace without a network (`network: none`), into
 which the nemesis adds a link to its bridge, so that the same firewall table partitions containers and processes alike. The second is

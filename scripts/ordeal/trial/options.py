@@ -33,56 +33,62 @@ PLAN_WORKLOAD, PLAN_CLUSTER = plan_keys("workload"), plan_keys("cluster")
 
 def add_trial_options(p) -> None:
     """Options without a default here have one in DEFAULTS; None means `not given`, so that a plan may decide."""
-    targets.add_options(p, for_trials=True)
-    p.add_argument("--during", metavar="COMMAND", help="with --target external or kubernetes: run this shell command as a fault, such as a rolling update; the "
-                        "trial lasts until it has exited")
-    own = p.add_mutually_exclusive_group()
-    own.add_argument("--like", metavar="TOPIC", help="on your own cluster: test with the replication factor and the settings of this topic")
-    own.add_argument("--cluster-defaults", action="store_true", default=None, help="on your own cluster: test with its default replication factor and min.insync.replicas")
-    consent.add_options(p)
-    p.add_argument("--upgrade-to", metavar="BUILD", help="the build that the fault node.upgrade switches a broker to, which may be older: a Kafka version or "
-                        "directory, or a binary of Ordeal's broker (default plan: upgrade)")
-    p.add_argument("--seed", type=int, metavar="N", help="the seed that generates the faults and the workload (default: random, and printed)")
     p.add_argument("--time", metavar="T", help=f"how long the workload and the faults run, such as 90s or 2m (default {DEFAULTS['time']})")
-    p.add_argument("--until-checked", nargs="?", const="", metavar="PROPERTY,...", help="end the workload once the plan is done and there is evidence for "
-                        "every guarantee that a PASS needs, and for these properties; --time is then an upper limit")
     p.add_argument("--plan", metavar="FILE|NAME", help="the fault plan: a file, or a name from `./ordeal plans` (default situations where it applies, app with --app, and otherwise mixed)")
-    p.add_argument("--nodes", "--brokers", type=int, metavar="N", help=f"the number of brokers, 1 to {MAX_NODES} (default {DEFAULTS['nodes']})")
-    p.add_argument("--acks", choices=("0", "1", "all"), help=f"the producers' acks setting (default {DEFAULTS['acks']})")
-    p.add_argument("--idempotence", dest="idempotence", action="store_true", default=None, help="enable idempotent producers (default)")
-    p.add_argument("--no-idempotence", dest="idempotence", action="store_false", help="disable idempotent producers")
-    p.add_argument("--min-isr", type=int, metavar="N", help=f"min.insync.replicas (default {DEFAULTS['min_isr']})")
-    p.add_argument("--rf", "--replication-factor", type=int, metavar="N", help=f"the replication factor (default {DEFAULTS['rf']})")
-    p.add_argument("--partitions", type=int, metavar="N", help=f"the number of partitions in the topic (default {DEFAULTS['partitions']})")
-    p.add_argument("--producers", type=int, metavar="N", help=f"the total number of producers (default {DEFAULTS['producers']})")
-    p.add_argument("--consumers", type=int, metavar="N", help=f"the total number of consumers with manually assigned partitions (default {DEFAULTS['consumers']})")
-    p.add_argument("--clients", "--client-hosts", type=int, metavar="N", help=f"the number of client hosts, each in its own network namespace (default {DEFAULTS['clients']})")
-    p.add_argument("--rate", type=int, metavar="N", help=f"the total records per second (default {DEFAULTS['rate']}, or {situation_options.RATE} for the default workload with situations; 0 means no limit); with --app, the input records per second (default 300)")
-    p.add_argument("--compression", choices=CODECS, help=f"the producers' compression codec (default {DEFAULTS['compression']})")
-    p.add_argument("--client", choices=clients.CHOICES, help=f"the Kafka client that runs the workload (default {DEFAULTS['client']})")
-    p.add_argument("--client-version", metavar="V", help="with --client java: the version of kafka-clients (default: the newest that Ordeal knows)")
-    p.add_argument("--librdkafka", metavar="FILE", help="use this librdkafka shared library instead of the default one")
+    targets.add_choice(p, for_trials=True)
+    app_flags.add_command(p)
+    p.add_argument("--promise", "--guarantee", choices=PROMISES, help="the set of guarantees to check (default: those that the configuration provides); with --app, "
+                        f"{', '.join(declaration.PROMISES)} apply to the application (default: report the strongest one that it upholds)")
     p.add_argument("--workload", choices=workloads.CHOICES, help="the client workload: log produces and consumes records, eos is a consume-transform-produce pipeline, group "
                         "commits offsets in a consumer group, txn mixes sends and polls in transactions, register commits and fetches "
                         "offsets, share consumes through a share group, and full runs log, eos and register together (default full; log "
                         "if the plan has workload settings, or with --acks 0, --acks 1, --no-idempotence or --client native)")
-    p.add_argument("--order", "--delivery", choices=workloads.ORDERS, help="the delivery semantics of the pipeline in the full and eos workloads (default exactly-once)")
-    p.add_argument("--group-protocol", choices=group_protocol.CHOICES, help="the group protocol of the full, eos and group workloads: classic (default), consumer (KIP-848), or mixed for a random choice")
-    p.add_argument("--workers", type=int, metavar="N", help="the total number of workers, members or clients in each workload other than log (default 4 to 8)")
-    p.add_argument("--durability", choices=("fsync", "page-cache"), help="whether brokers fsync before they acknowledge a write (default fsync; page-cache for Apache Kafka)")
-    p.add_argument("--security", type=str.lower, choices=credentials.PROTOCOLS, help="the security protocol of all listeners, with generated certificates and "
-                        "passwords (default plaintext, or sasl_ssl if the plan has security faults); ssl uses client certificates, and SASL uses PLAIN")
-    p.add_argument("--promise", "--guarantee", choices=PROMISES, help="the set of guarantees to check (default: those that the configuration provides); with --app, "
-                        f"{', '.join(declaration.PROMISES)} apply to the application (default: report the strongest one that it upholds)")
-    p.add_argument("--max-unavailable", metavar="T", help="fail if a partition acknowledges no write, or delivers no record, for longer than this, such as 15s")
-    p.add_argument("--mutate", action="append", default=[], metavar="NAME", help="enable a mutation, which injects a known bug into every broker, or into the clients (cli.*, with --client "
-                        "native); can be repeated")
     p.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", dest="settings", help="set a broker setting, by its Kafka name; can be repeated")
-    situation_options.add_options(p)
-    p.add_argument("--fail-fast", action="store_true", help="stop the workload at the first definite violation; the full check still runs")
-    p.add_argument("--keep", action="store_true", help="keep the brokers' data even if the trial passes")
+    p.add_argument("--seed", type=int, metavar="N", help="the seed that generates the faults and the workload (default: random, and printed)")
     p.add_argument("--out", metavar="DIR", help="the run directory (default runs/<time>-<name>)")
     p.add_argument("--json", action="store_true", help="print the verdict as JSON on stdout; progress goes to stderr")
+    result = p.add_argument_group("verdict")
+    result.add_argument("--fail-fast", action="store_true", help="stop the workload at the first definite violation; the full check still runs")
+    result.add_argument("--until-checked", nargs="?", const="", metavar="PROPERTY,...", help="end the workload once the plan is done and there is evidence for "
+                        "every guarantee that a PASS needs, and for these properties; --time is then an upper limit")
+    result.add_argument("--max-unavailable", metavar="T", help="fail if a partition acknowledges no write, or delivers no record, for longer than this, such as 15s")
+    situation_options.add_options(result)
+    result.add_argument("--keep", action="store_true", help="keep the brokers' data even if the trial passes")
+    cluster = p.add_argument_group("brokers and topics")
+    cluster.add_argument("--nodes", "--brokers", type=int, metavar="N", help=f"the number of brokers, 1 to {MAX_NODES} (default {DEFAULTS['nodes']})")
+    cluster.add_argument("--rf", "--replication-factor", type=int, metavar="N", help=f"the replication factor (default {DEFAULTS['rf']})")
+    cluster.add_argument("--min-isr", type=int, metavar="N", help=f"min.insync.replicas (default {DEFAULTS['min_isr']})")
+    cluster.add_argument("--partitions", type=int, metavar="N", help=f"the number of partitions in the topic (default {DEFAULTS['partitions']})")
+    cluster.add_argument("--durability", choices=("fsync", "page-cache"), help="whether brokers fsync before they acknowledge a write (default fsync; page-cache for Apache Kafka)")
+    cluster.add_argument("--security", type=str.lower, choices=credentials.PROTOCOLS, help="the security protocol of all listeners, with generated certificates and "
+                        "passwords (default plaintext, or sasl_ssl if the plan has security faults); ssl uses client certificates, and SASL uses PLAIN")
+    cluster.add_argument("--upgrade-to", metavar="BUILD", help="the build that the fault node.upgrade switches a broker to, which may be older: a Kafka version or "
+                        "directory, or a binary of Ordeal's broker (default plan: upgrade)")
+    cluster.add_argument("--mutate", action="append", default=[], metavar="NAME", help="enable a mutation, which injects a known bug into every broker, or into the clients (cli.*, with --client "
+                        "native); can be repeated")
+    load = p.add_argument_group("clients")
+    load.add_argument("--client", choices=clients.CHOICES, help=f"the Kafka client that runs the workload (default {DEFAULTS['client']})")
+    load.add_argument("--client-version", metavar="V", help="with --client java: the version of kafka-clients (default: the newest that Ordeal knows)")
+    load.add_argument("--librdkafka", metavar="FILE", help="use this librdkafka shared library instead of the default one")
+    load.add_argument("--acks", choices=("0", "1", "all"), help=f"the producers' acks setting (default {DEFAULTS['acks']})")
+    load.add_argument("--idempotence", dest="idempotence", action="store_true", default=None, help="enable idempotent producers (default)")
+    load.add_argument("--no-idempotence", dest="idempotence", action="store_false", help="disable idempotent producers")
+    load.add_argument("--order", "--delivery", choices=workloads.ORDERS, help="the delivery semantics of the pipeline in the full and eos workloads (default exactly-once)")
+    load.add_argument("--group-protocol", choices=group_protocol.CHOICES, help="the group protocol of the full, eos and group workloads: classic (default), consumer (KIP-848), or mixed for a random choice")
+    load.add_argument("--rate", type=int, metavar="N", help=f"the total records per second (default {DEFAULTS['rate']}, or {situation_options.RATE} for the default workload with situations; 0 means no limit); with --app, the input records per second (default 300)")
+    load.add_argument("--compression", choices=CODECS, help=f"the producers' compression codec (default {DEFAULTS['compression']})")
+    load.add_argument("--producers", type=int, metavar="N", help=f"the total number of producers (default {DEFAULTS['producers']})")
+    load.add_argument("--consumers", type=int, metavar="N", help=f"the total number of consumers with manually assigned partitions (default {DEFAULTS['consumers']})")
+    load.add_argument("--workers", type=int, metavar="N", help="the total number of workers, members or clients in each workload other than log (default 4 to 8)")
+    load.add_argument("--clients", "--client-hosts", type=int, metavar="N", help=f"the number of client hosts, each in its own network namespace (default {DEFAULTS['clients']})")
+    target = p.add_argument_group("Apache Kafka and your own cluster (docs/guides/cluster.md)")
+    targets.add_own_options(target, for_trials=True)
+    target.add_argument("--during", metavar="COMMAND", help="with --target external or kubernetes: run this shell command as a fault, such as a rolling update; the "
+                        "trial lasts until it has exited")
+    own = target.add_mutually_exclusive_group()
+    own.add_argument("--like", metavar="TOPIC", help="on your own cluster: test with the replication factor and the settings of this topic")
+    own.add_argument("--cluster-defaults", action="store_true", default=None, help="on your own cluster: test with its default replication factor and min.insync.replicas")
+    consent.add_options(target)
     app_flags.add_options(p)
 
 
@@ -101,7 +107,7 @@ def _plan(arguments, target) -> tuple[plans.Plan, declaration.App | None]:
 
 
 def resolve(arguments) -> Spec:
-    target = arguments.target or targets.DEFAULT
+    target = targets.chosen(arguments)
     target = str(Path(target).resolve()) if target.endswith(".py") else target  # so that a replay finds it from anywhere
     scenario = _scenario(arguments, targets.find(target))
     if scenario:

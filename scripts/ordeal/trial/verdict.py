@@ -193,10 +193,14 @@ def _details(kind: str, verdict: dict) -> list[str]:
     allowed = [p for p in verdict.get("properties", []) if p.get("status") == "allowed" and p.get("count")]
     if allowed:
         lines.append("observed, but allowed by the configuration: " + ", ".join(f"{p['count']} {p['name']}" for p in allowed))
-    if kind == "pass" and "app" not in (verdict.get("counts") or {}) and (protected := verdict.get("protection", {}).get("sentence")):
-        lines.append(protected)
-    lines += [f"not checked: {', '.join(names)} ({why})" for why, names in not_checked(verdict.get("properties", [])).items()]
-    lines += [situation_verdict.reached_line(verdict)] if "situations" in verdict else []
+    unchecked, writes = not_checked(verdict.get("properties", [])), verdict.get("protection", {}).get("writes") or {}
+    reached = [situation_verdict.reached_line(verdict)] if "situations" in verdict else []
+    if kind == "pass":  # the report has the tallies and the reasons
+        if writes.get("protected") != writes.get("total") and "app" not in verdict["counts"]:
+            lines.append(verdict["protection"]["sentence"])
+        names = [name for some in unchecked.values() for name in some]
+        return [*lines, *filter(None, ["; ".join(reached + [f"not checked: {', '.join(names)}"] * bool(names))])]
+    lines += [*(f"not checked: {', '.join(names)} ({why})" for why, names in unchecked.items()), *reached]
     if app := (verdict.get("counts") or {}).get("app"):
         lost, doubled, reordered = app_tally(verdict)
         return [*lines, f"{app['inputs']:,} inputs · {app['outputs']:,} outputs · lost {lost} · duplicated {doubled} · reordered {reordered}"]

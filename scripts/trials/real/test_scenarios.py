@@ -75,7 +75,7 @@ def test_a_script_that_does_not_end_is_unknown_also_when_checked_or_replayed(tmp
         ("script: [kil: n1]", [], 64, "mine.yaml:1:10"),
         ("workload: {rat: 1}", [], 64, "rat"),
         ("script: [run: 1s]", ["--nodes", "5"], 64, "--nodes: this is set by the scenario"),
-        ("script: [run: 1s]", ["--target", "compose"], 64, "--target compose"),
+        ("script: [run: 1s]", ["--target", "compose"], 64, "--target ordeal-containers"),
         ("script: [send: {topic: other}]", [], 3, "mine.yaml:1:10: send: other-0 is not a partition"),
     ],
 )
@@ -103,4 +103,4 @@ def test_a_plan_whose_condition_cannot_be_observed_is_rejected(tmp_path, target,
 def test_a_scenario_with_a_plan_and_a_pipeline(tmp_path):
     text = "{time: 6s, workload: {eos: {}}, plan: {min_faults: 1, steps: [{when: 2s, do: proc.kill, on: 'followers(t/0)[0]', hold: 1s}]}}"
     done = ordeal(tmp_path, "run", *written(tmp_path, text))
-    assert done.returncode == 0 and "inputs have an output" in done.stdout, told(done)
+    assert done.returncode == 0 and verdict(tmp_path)["counts"]["pipeline"]["inputs_done"] > 0, told(done)

@@ -50,9 +50,12 @@ OPTIONS = {
 }
 
 
+def add_command(p: argparse.ArgumentParser) -> None:
+    p.add_argument("--app", metavar="COMMAND", help="test this application, such as --app 'java -jar pipeline.jar'")
+
+
 def add_options(p: argparse.ArgumentParser) -> None:
     group = p.add_argument_group("your application (docs/guides/application.md)")
-    group.add_argument("--app", metavar="COMMAND", help="test this application, for example --app 'java -jar pipeline.jar'")
     for name, (metavar, text) in OPTIONS.items():
         kind, action = int if name in ("instances", "poison") else str, "append" if name == "set" else "store"
         group.add_argument(f"--app-{name}", metavar=metavar, type=kind, action=action, help=text)

@@ -21,7 +21,7 @@ from ordeal.targets.disturbed import DisturbedCluster, inter_broker_listener, un
 from ordeal.targets.disturbed.agent import network
 from ordeal.targets.disturbed.agent_link import AgentLink
 from ordeal.targets.disturbed.member_processes import MemberProcesses
-from ordeal.targets.disturbed.members import Member
+from ordeal.targets.disturbed.members import Member, data_directories
 from ordeal.targets.docker import member_machines, project_machines, projects
 from ordeal.targets.docker.files import OF_A_BROKER
 from ordeal.targets.docker.project import Project
@@ -312,7 +312,7 @@ class DockerCluster(DisturbedCluster):
         settings = (
             {"log.dirs": given} if given else self.settings_of(member.node, self.brokers[member.node]) if self.survey.defaults else {}
         )
-        if directories := project_machines.data_directories(settings, str(Path(f"/proc/{member.pid}/cwd").readlink())):
+        if directories := data_directories(settings, str(Path(f"/proc/{member.pid}/cwd").readlink())):
             return [one for one in directories if not any(str(parent) in directories for parent in Path(one).parents)]
         volumes = [mount["Destination"] for mount in self._containers[member].fields["Mounts"] if mount["RW"]]
         opened = [Path(os.path.realpath(link)) for pid in member.agent.call("server_pids") for link in Path(f"/proc/{pid}/fd").iterdir()]

@@ -76,7 +76,7 @@ class ExternalCluster(Target):
 
     @classmethod
     def add_options(cls, p) -> None:
-        p.add_argument("--bootstrap", metavar="HOST:PORT,...", help="brokers of an existing cluster; --target external requires it")
+        p.add_argument("--bootstrap", metavar="HOST:PORT,...", help="brokers of an existing cluster")
         credentials.add_client_config(p, "for an existing cluster: ")
 
     def make_ready(self, terminal: Terminal) -> None:
