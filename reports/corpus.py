@@ -141,30 +141,34 @@ def markdown(record: dict) -> str:
     out = ["# Known bugs", "", "<!-- Written by `./ordeal corpus --record` from docs/corpus.json. -->", "",
            "Ordeal is tested against bugs that were reported in Apache Kafka, its clients and related systems. Each bug is reimplemented as a "
            "*mutation* of one decision in Ordeal's broker or native client, and has a [scenario](../formats/scenario.md) that triggers it.", "",
-           headline(rows) + ".", "",
+           f"With these scripted scenarios, {headline(rows)}. "
+           "Without a script, [default trials](default-trials.md) and [searches](simulation.md#random-mutants) find fewer.", "",
            "```", "ordeal corpus                      # run every scenario without and with its mutation",
            "ordeal corpus --bug A1 --search    # also search for the bug without its scenario",
            "ordeal corpus --bug B1 --real      # also run it on real processes", "```", "",
            "A bug is *caught* if its scenario passes without the mutation, and with it reaches the mutated code and violates the expected "
-           "property or simulator invariant. [corpus.json](../corpus.json) records the commit and command of each result.", ""]
+           "property or simulator invariant. [corpus.json](../corpus.json) records the commit, the command and the violations of each result.", "",
+           "The *trial* column shows whether a scenario or plan also caught the bug on real processes. A dash means that none was run, "
+           "usually because only a simulation can trigger or observe the bug; corpus.json has the reason, if there is one.", ""]
     searched = [row["search"] for row in rows if row.get("search")]
     if searched:
-        out += ["The *search* column shows how many independent [searches](simulation.md#searching-for-known-bugs) found the bug, with their median "
+        out += ["The *search* column shows how many independent [searches](simulation.md#searching-for-known-bugs) found the bug, "
+                "possibly through another violation, with their median "
                 f"number of seeds and CPU time. Each search was limited to {_caps(searched)} s of CPU time. A dash means not measured.", ""]
     for letter, title, members in grouped(rows):
-        out += [f"## {letter}: {title}", "", "| ID | Mutation and source | Bug | Scenario | Violation | Search | Real processes |",
-                "|---|---|---|---|---|---|---|"]
+        out += [f"## {letter}: {title}", "", "| ID | Mutation and source | Bug | Violation | Search | Trial |", "|---|---|---|---|---|---|"]
         out += [_line(row) for row in members]
         out.append("")
     return "\n".join(out)
 
 
 def _line(row: dict) -> str:
-    code = {CAUGHT: "caught", MISSED: "**MISSED**"}.get(row["code"], row["code"])
-    what = row.get("summary") or "–"
-    if row["code"] != CAUGHT and row.get("why"):
-        code += f": {row['why']}"
-    cells = [row["id"], f"`{row['name']}`<br>{row.get('source', '')}", what, code, f"{row.get('named') or row.get('property') or '–'}", _searched(row), _real(row)]
+    what = row.get("summary") or ""
+    if row["code"] != CAUGHT:
+        code = "**MISSED**" if row["code"] == MISSED else row["code"]
+        what += ("<br>" if what else "") + code + (f": {row['why']}" if row.get("why") else "")
+    mutation = f"`{row['name']}`<br>{row.get('source', '')}"
+    cells = [row["id"], mutation, what or "–", row.get("named") or row.get("property") or "–", _searched(row), _real(row)]
     return "| " + " | ".join(str(c).replace("|", "\\|").replace("\n", " ") for c in cells) + " |"
 
 
@@ -173,19 +177,11 @@ def _searched(row: dict) -> str:
     if not found:
         return "–"
     median = f": {model.plural(found['median_seeds'], 'seed')}, {found['median_cpu_s']:g} s" if "median_seeds" in found else ""
-    if not found["found"]:
-        ran = found.get("exercised", 0)
-        return f"0 of {found['searches']}: the mutation ran in {ran:,} of {found['seeds_tried']:,} simulations"
-    other = [n for n in found["named"] if n != row["property"]] if found["found"] and row["property"] not in found["named"] else []
-    return f"{found['found']} of {found['searches']}{median}" + (f" (as {', '.join(other)})" if other else "")
+    return f"{found['found']} of {found['searches']}{median}"
 
 
 def _real(row: dict) -> str:
     real = row.get("real")
-    if not real:
+    if not real or not real["tried"]:
         return "–"
-    if not real["tried"]:
-        return real["why"]
-    other = f" (as {real['expected']})" if real.get("expected", row["property"]) != row["property"] else ""
-    by = "its scenario" if real.get("option") == "--scenario" else f"`--plan {real['plan']}`"
-    return f"caught by {by}{other}" if real["caught"] else f"**not caught** by {by} in {model.plural(real['seeds'], 'trial')}"
+    return "caught" if real["caught"] else f"**not caught** in {model.plural(real['seeds'], 'trial')}"
