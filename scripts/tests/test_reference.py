@@ -52,12 +52,12 @@ def test_exactly_the_faults_and_parameters_of_the_nemesis_are_described():
     assert {parameter for row in rows for parameter in row[1].split()} == set(catalog.PARAMETERS)
 
 
-@pytest.mark.parametrize(("command", "heading"), [("plans", "Built-in plans:"), ("faults", "Faults:")])
+@pytest.mark.parametrize(("command", "heading"), [("plans", "General plans:"), ("faults", "Faults:")])
 def test_a_list_shows_everything_that_is_built_in(ordeal, command, heading):
     code, output = ordeal(command)
     names = re.findall(r"^  (\S+)  *\w", output.partition(heading)[2], re.MULTILINE)  # a build may report its progress first
     assert code == 0 and sorted(names) == sorted(plans.names() if command == "plans" else catalog.DESCRIPTIONS)
-    assert [row["name"] for row in json.loads(ordeal(command, "--json")[1])[command]] == names
+    assert [row["name"] for row in json.loads(ordeal(command, "--json")[1])[command]] == (plans.names() if command == "plans" else names)
 
 
 def test_a_printed_plan_can_be_used_as_a_file(ordeal, tmp_path: Path):

@@ -12,7 +12,7 @@ from ordeal.situations.cluster import Partition, Roles
 from ordeal.situations.outcomes import FILE, Journal, Violation
 from ordeal.situations.replication.model import PartitionModel
 from ordeal.situations.replication.wire import WireModel
-from ordeal.trial import availability, options, situation_verdict
+from ordeal.trial import availability, known_defects, options, situation_verdict
 
 
 def resolve(*words):
@@ -46,7 +46,7 @@ def test_these_trials_keep_the_plan_mixed(words):
         ("situations: []", "", "situations: a list of names is expected"),
         ("situations: [all]\nsteps: []", "", "cannot have `steps` or `random`"),
         ("situations: [all]\ncluster: {config: {offsets.retention.minutes: 1}}", "", "the setting offsets.retention.minutes"),
-        ("situations: [probes]", "--target external --bootstrap localhost:1", "none of its situations is supported"),
+        ("situations: [probe-table]", "--target external --bootstrap localhost:1", "none of its situations is supported"),
         ("situations: [all]", "--until-checked", "not supported with --until-checked"),
         ("situations: [all]", "--accept KAFKA-14402,KAFKA-1435", "did you mean KAFKA-14359"),
         ("steps: []", "--accept KAFKA-14359", "--accept applies to situations"),
@@ -131,8 +131,41 @@ def test_a_skipped_marker_of_the_workload_is_named_but_not_accepted(tmp_path, lo
     (tmp_path / "nodes" / "1" / "broker.log").write_text(f"while trying to send transaction markers for {logged_id},")
     record(tmp_path)
     verdict = {"verdict": "fail", "reasons": [], "properties": [{"name": "torn-transaction", "status": "violated"}], "violations": []}
-    situation_verdict.apply(verdict, tmp_path, ["KAFKA-20734"], [])
+    known_defects.apply(verdict, tmp_path, ["KAFKA-20734"])
     assert verdict["verdict"] == "fail" and any("KAFKA-20734" in reason for reason in verdict["reasons"]) == is_named
+
+
+@pytest.mark.parametrize(
+    ("change", "outcome", "is_named"),
+    [
+        ({}, "pass", True),
+        ({"accepted": []}, "fail", True),
+        ({"unlisted": 1}, "fail", True),
+        ({"reasons": ["duplicate", "1 of 6 partitions were not read"]}, "fail", True),
+        ({"offsets": [18, 20]}, "fail", False),  # written after the snapshot
+        ({"offsets": [17, 18, 19]}, "fail", False),  # more than were retried
+        ({"sequence": 8}, "fail", False),  # the snapshot has the last batch
+        ({"loaded": "t-1"}, "fail", False),
+    ],
+)
+def test_a_duplicate_of_the_workload_is_accepted_only_within_the_evidence(tmp_path, change, outcome, is_named):
+    case = {"accepted": ["producer-snapshot"], "unlisted": 0, "reasons": ["duplicate"], "offsets": [18, 19], "sequence": 7, "loaded": "t-0"}
+    case |= change
+    (tmp_path / "nodes" / "1").mkdir(parents=True)
+    (tmp_path / "nodes" / "1" / "broker.log").write_text(
+        f"[partition={case['loaded']}] Loading producer state from snapshot file '/logs/{20:020}.snapshot'\n"
+        + f"for producer 1 at offset 25 in partition t-0: {case['sequence']} (incoming seq. number), 8 (current end sequence number)\n" * 2
+    )
+    copies = [[{"topic": "t", "partition": 0, "offset": offset}] for offset in case["offsets"]]
+    count = len(copies) + case["unlisted"]
+    verdict = {
+        "verdict": "fail",
+        "reasons": case["reasons"],
+        "properties": [{"name": "duplicate", "status": "violated", "count": count, "violated": count, "by_client": 0}],
+        "violations": [{"property": "duplicate", "status": "violated", "operations": operations} for operations in copies],
+    }
+    known_defects.apply(verdict, tmp_path, case["accepted"])
+    assert (verdict["verdict"], "producer-snapshot" in verdict["reasons"][-1]) == (outcome, is_named)
 
 
 def test_incomplete_evidence_never_passes(tmp_path):

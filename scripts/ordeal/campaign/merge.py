@@ -25,6 +25,8 @@ def shards_in(directories: list[Path]) -> tuple[Row, list[Path]]:
     for directory, own in found.items():
         if own["ledger"] not in LEDGERS:
             raise usage(f"{paths.shown(directory / shards.FILE)} names an unknown ledger")
+        if not isinstance(items := own.get("items", []), list) or not all(isinstance(item, int | str) for item in items):
+            raise usage(f"{paths.shown(directory / shards.FILE)}: items is not a list of names or seeds")
         if different := [key for key in whole if key != "campaign" and own.get(key) != whole[key]]:
             values = f"{different[0]} {own.get(different[0])} instead of {whole[different[0]]}"
             raise usage(f"{paths.shown(directory)} is not of the same campaign as {paths.shown(first)}: it has {values}")

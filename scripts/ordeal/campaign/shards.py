@@ -30,6 +30,8 @@ def describe(ledger: Path, commit: str, options: list[str], every: Sequence[obje
 
 def conclude(ledger: Ledger, options: Row, every: Sequence[str], results: list[Row]) -> None:
     """For a campaign whose runs may be meant to fail. Each result has an `item`, and the `exit` code that this one alone would give."""
+    if not options["shard"]:
+        return
     file = ledger.file.with_name(RESULTS)
     file.write_text("".join(json.dumps({"seed": 0, "commit": ledger.commit, "named": row["item"]} | row) + "\n" for row in results))
     describe(file, ledger.commit, [f"{key}={value}" for key, value in options.items() if key != "shard"], every)

@@ -12,6 +12,7 @@ from ordeal.errors import meant, usage
 from ordeal.situations import catalog, faults, guest, settings
 from ordeal.situations.outcomes import KNOWN_DEFECTS
 from ordeal.targets.external import ExternalCluster
+from ordeal.trial import known_defects
 
 PLAN = "situations"
 DEFAULT_FOR = (targets.DEFAULT, "kafka")
@@ -23,7 +24,7 @@ HELP = "docs/reference/situations.md lists them"
 
 
 def add_options(parser: argparse.ArgumentParser) -> None:
-    text = "do not fail if a situation shows one of these known defects of Apache Kafka, which the verdict names"
+    text = "do not fail for one of these known defects of Apache Kafka, which the verdict names"
     parser.add_argument("--accept", action="append", default=[], metavar="DEFECT,...", help=text)
 
 
@@ -39,7 +40,7 @@ def apply(spec: Spec, arguments: argparse.Namespace, plan: plans.Plan) -> None:
         spec.plan_name, spec.plan_text, spec.places, spec.min_faults = plan.name, plan.text, plan.places, plan.fields["min_faults"]
     spec.situations, spec.accepted_defects = plan.fields.get("situations", []), accepted
     if not spec.situations:
-        if spec.accepted_defects:
+        if accepted and (spec.app or known_defects.SNAPSHOT not in accepted):
             raise usage(f"--accept applies to situations, but plan {plan.name} has none", "add --plan situations")
         return
     for name in spec.situations:

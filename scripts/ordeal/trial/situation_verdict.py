@@ -8,8 +8,7 @@ from typing import Any
 
 from ordeal import paths
 from ordeal.errors import OrdealError
-from ordeal.situations.catalog import PREFIXES
-from ordeal.situations.outcomes import FILE, KNOWN_DEFECTS, OF_SKIPPED_MARKER, SKIPPED_MARKER, without_markers
+from ordeal.situations.outcomes import FILE, KNOWN_DEFECTS
 from ordeal.trial.outcome import demote
 
 Row = dict[str, Any]
@@ -41,7 +40,6 @@ FIELDS: dict[str, dict[str, type]] = {
 
 def apply(verdict: Row, run: Path, accepted: Collection[str], faults: list[Row]) -> None:
     events = _read(run / FILE)
-    _name_defect_in_workload(verdict, run)
     if events:
         rows = verdict["situations"] = [_summary(name, text, events) for name, text in events[0]["situations"].items()]
         shown: Counter[tuple[str, str, str]] = Counter()
@@ -60,13 +58,6 @@ def apply(verdict: Row, run: Path, accepted: Collection[str], faults: list[Row])
 def reached_line(verdict: Row) -> str:
     rows = verdict["situations"]
     return f"reached {sum(bool(row['reached']) for row in rows)} of {len(rows)} situations"
-
-
-def _name_defect_in_workload(verdict: Row, run: Path) -> None:
-    fits = any(row["status"] == "violated" and row["name"] in OF_SKIPPED_MARKER for row in verdict["properties"])
-    if fits and (ids := sorted(one for one in without_markers(run) if not one.startswith(PREFIXES))):
-        text = f"a coordinator skipped a marker of {ids[0]}, which is the known defect {SKIPPED_MARKER}"
-        verdict["reasons"].append(f"{text}; --accept does not cover the workload's history")
 
 
 def _read(path: Path) -> list[Row]:

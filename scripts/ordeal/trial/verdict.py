@@ -13,7 +13,7 @@ from ordeal.app.declared import declaration
 from ordeal.errors import HARNESS, USAGE, VERDICT_CODES, OrdealError, usage
 from ordeal.reports.files import unlinked
 from ordeal.terminal import Terminal, seconds
-from ordeal.trial import availability, situation_verdict
+from ordeal.trial import availability, known_defects, situation_verdict
 from ordeal.trial.outcome import demote
 
 COLOURS = {"pass": "green", "fail": "red", "unknown": "yellow"}
@@ -34,6 +34,7 @@ def judge(folder: Path, promise: str | None = None) -> int:
         raise usage(f"--promise {promise} applies to an application, but this trial ran without one", "./ordeal run --app COMMAND")
     _migrate(folder)
     found = _with_application(folder, None if app_promise else promise, app_promise) if has_app else of_cluster(folder, promise)
+    known_defects.apply(found, folder, () if has_app else _names(folder, "accepted_defects"))
     for name, why in unchecked(found, _names(folder, "until_checked")).items():
         if (reason := f"{name} was not checked: {why}") not in found["reasons"]:
             demote(found, "unknown", reason)

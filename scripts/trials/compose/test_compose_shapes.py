@@ -24,7 +24,7 @@ def run_shape(client, image, kafka, tmp_path):
         (project / "data").mkdir()
         (project / "data").chmod(0o777)
         done = ordeal(tmp_path, "run", "--target", "docker", "--compose", str(project / f"{name}.yaml"), "--yes", *options, timeout_s=900)
-        # After a kill, Kafka can reject a retried batch that it has. The client then duplicates it (docs/guides/cluster.md).
+        # After a kill, Kafka can reject a retried batch that it has. The client then duplicates it (docs/evidence/findings.md).
         rejected = any("OutOfOrderSequenceException" in log.read_text() for log in tmp_path.glob("latest/nodes/*/broker.log"))
         if done.returncode:
             assert rejected and re.search(r"^(FAIL|UNKNOWN  inconclusive:) +duplicate", done.stdout, re.MULTILINE), told(done)

@@ -64,7 +64,19 @@ def test_a_dry_run_starts_no_container(image, compose, tmp_path):
 
 def test_apache_kafka_passes_the_default_plan(kafka, tmp_path):
     """With transactions, this plan can hit KAFKA-20734."""
-    done = ordeal(tmp_path, "run", *compose_file(tmp_path, kafka), "--time", "90s", "--seed", "3", *LIGHT, timeout_s=900)
+    done = ordeal(
+        tmp_path,
+        "run",
+        *compose_file(tmp_path, kafka),
+        "--time",
+        "90s",
+        "--seed",
+        "3",
+        "--accept",
+        "producer-snapshot",
+        *LIGHT,
+        timeout_s=900,
+    )
     assert done.returncode == 0 and verdict(tmp_path)["counts"]["faults_acted"] >= 5, told(done)
 
 

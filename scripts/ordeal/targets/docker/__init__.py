@@ -71,14 +71,14 @@ class DockerCluster(DisturbedCluster):
 
     @classmethod
     def add_options(cls, p: Any) -> None:
-        text = "with --target docker: a Compose file, of which an isolated copy is started and removed; can be repeated"
+        text = "a Compose file, of which an isolated copy is started and removed; can be repeated"
         p.add_argument("--compose", metavar="FILE", type=os.path.abspath, action=_OneOrMore, help=text)
         p.add_argument("--compose-profile", metavar="NAME", action="append", help="with --compose: a profile to enable; can be repeated")
         text = "with --compose: start the project even if parts of it cannot be isolated from this machine"
         p.add_argument("--allow-shared", action="store_true", default=None, help=text)
         text = "with --compose: the brokers' data directory in their containers, for disk faults (default: log.dirs, or their only volume)"
         p.add_argument("--broker-data", metavar="DIR", help=text)
-        text = "with --target docker: running containers, separated by commas; each is a name, project=NAME or label=KEY=VALUE"
+        text = "running containers, separated by commas; each is a name, project=NAME or label=KEY=VALUE"
         p.add_argument("--containers", metavar="LIST", help=text)
 
     @property

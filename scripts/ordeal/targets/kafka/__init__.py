@@ -56,8 +56,8 @@ class KafkaBroker(Target):
 
     @classmethod
     def add_options(cls, p) -> None:
-        p.add_argument("--kafka-version", metavar="V", help=f"with --target kafka: which release, 0.11.0.0 or later (default {kafka_files.DEFAULT_VERSION})")
-        p.add_argument("--kafka-home", metavar="DIR", help="with --target kafka: an unpacked distribution or a directory of jars, instead of a download")
+        p.add_argument("--kafka-version", metavar="V", help=f"the release of Apache Kafka, 0.11.0.0 or later (default {kafka_files.DEFAULT_VERSION})")
+        p.add_argument("--kafka-home", metavar="DIR", help="an unpacked distribution of Apache Kafka or a directory of jars, instead of a download")
         p.add_argument("--kafka-mode", choices=MODES, help="with --target kafka: where the metadata is stored (default kraft; zookeeper before 3.3)")
         p.add_argument("--metadata-nodes", type=int, metavar="N", help="with --target kafka: the number of ZooKeeper servers (default 1) or of "
                        f"dedicated KRaft controllers (default 0), at most {layout.VOTERS_MAX}")

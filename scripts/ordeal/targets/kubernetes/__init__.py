@@ -26,7 +26,7 @@ class KubernetesCluster(DisturbedCluster):
 
     @classmethod
     def add_options(cls, p: Any) -> None:
-        p.add_argument("--pods", metavar="LABELS", help="with --target kubernetes: a label selector for the pods to disturb")
+        p.add_argument("--pods", metavar="LABELS", help="a label selector for the Kubernetes pods to disturb")
         p.add_argument("--namespace", metavar="NAME", help="with --target kubernetes: the pods' namespace (default: the context's)")
         text = "with --target kubernetes: an image with python3, nftables and iproute2, for the privileged pods that inject the faults"
         p.add_argument("--agent-image", metavar="IMAGE", help=text)

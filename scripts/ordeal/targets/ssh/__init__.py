@@ -29,7 +29,7 @@ class SshCluster(DisturbedCluster):
 
     @classmethod
     def add_options(cls, p: Any) -> None:
-        text = "with --target ssh: the hosts, and the commands that start their brokers"
+        text = "the hosts to reach by SSH, and the commands that start their brokers"
         p.add_argument("--inventory", metavar="FILE", type=os.path.abspath, help=text)
 
     def process_verbs(self) -> tuple[str, ...]:
