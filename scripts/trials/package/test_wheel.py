@@ -77,7 +77,7 @@ def test_the_broker_serves(system):
         ("ordeal broker --port 80", 3, "requires root"),
         ("ordeal test", 64, "in a clone"),
         ("ordeal corpus --record", 64, "in a clone"),
-        ("ordeal run --client python", 3, "pipx inject"),
+        ("ordeal run --client python", 3, "-m pip install confluent-kafka"),
         ("unshare -U ordeal run", 3, "run as root"),  # a user without a mapped id cannot create another namespace
     ],
 )
@@ -105,6 +105,8 @@ def test_pipx_and_uv_install_it(wheel, tmp_path, package, install):
     assert "PASS" in system.run(
         f"cd; {install} {system.wheel}; .local/bin/ordeal run --time 1s --plan none --workload log", user=UNPRIVILEGED_UID
     )
+    advice = system.run("cd; .local/bin/ordeal run --client python", 3, user=UNPRIVILEGED_UID)
+    assert ("pipx inject" if package == "pipx" else "uv pip install") in advice
 
 
 @pytest.mark.long
