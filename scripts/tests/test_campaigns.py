@@ -89,7 +89,6 @@ def test_an_invalid_ledger_is_reported_with_its_line(tmp_path, command):
         "sim 7 --budget 5s",
         "sim --budget 0s",
         "sim --changed no-such-commit",
-        "sim --changed --no-futures",
         "mutate --mutants 0",
         "merge /nonexistent",
         "trends /nonexistent",

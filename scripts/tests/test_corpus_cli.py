@@ -59,7 +59,7 @@ def test_searches_find_bugs_without_their_scripts_and_resume(tmp_path):
     found = {r["id"]: r.get("search") for r in rows(done)}
     assert found["A1"]["found"] == 3 and found["A1"]["named"] == ["lost-write"] and found["A20"] is None, told(done)
     assert (found["A1"]["first_seed"], found["A1"]["median_seeds"], found["A1"]["median_cpu_s"]) == (3, 1, 0.8), told(done)
-    assert (found["A2"]["found"], found["A2"]["searches"], found["A2"]["seeds_tried"]) == (0, 3, 21), "a search ends at its cap"
+    assert (found["A2"]["found"], found["A2"]["searches"], found["A2"]["seeds_tried"]) == (0, 3, 39), "a search ends at its cap"
     assert done.returncode == 3, "finding it by seed does not repair its script"
     done = ordeal(*words, runs=tmp_path)
     assert "already has" not in done.stderr and done.returncode == 0, told(done)
@@ -81,7 +81,7 @@ def test_a_search_goes_on_behind_a_world_that_kills_the_simulator(tmp_path):
     done = ordeal("corpus", "--bug", "A1", "--search", "--cap", "10s", runs=tmp_path, ORDEAL_FAKE_CRASH="2")
     found = Tail(tmp_path / "corpus-search" / "ledger.jsonl").read()
     [first] = [r for r in found if r["job"].endswith(" 1")]
-    assert (first["crashed"], first["seed"], first["seeds"]) == (1, 3, 3), told(done)
+    assert (first["crashed"], first["seed"], first["simulations"]) == (1, 3, 3), told(done)
     assert "1 crashed" in done.stdout + done.stderr, told(done)
 
 

@@ -135,7 +135,6 @@ std::vector<cli::Option> options_into(Arguments& into, std::optional<std::string
       cli::flag("--trace", into.trace),
       cli::flag("--keep", into.keep),
       cli::flag("--points", into.points),
-      cli::flag("--follow-mutation", into.follows_mutation),
       {"--follow", [&into](const std::string& value) { return cli::number("--follow", into.follow.emplace_back()).take(value); }},
   });
   return options;
@@ -153,7 +152,7 @@ std::string check(const Arguments& given) {
   if (given.mode == Mode::search && !mutation::find_bug(given.search))
     return fmt::format("--search: {} is not a known bug; --list bugs lists them", given.search);
   if (given.variant > 0 && given.mutations.size() != 1) return "--variant needs one --mutate NAME";
-  if ((!given.follow.empty() || given.follows_mutation) && given.mode != Mode::scenario) return "--follow needs --scenario";
+  if (!given.follow.empty() && given.mode != Mode::scenario) return "--follow needs --scenario";
   if (given.keep && given.out.empty()) return "--keep needs --out DIR";
   return "";
 }
@@ -172,7 +171,6 @@ void print_usage(std::FILE* to) {
       "       ordeal-sim --bench [--seeds N]              measure the simulator's speed on a fixed configuration\n"
       "       ordeal-sim --list bugs|scenarios|plans|features|edges\n"
       "       ordeal-sim --scenario FILE --follow POINT... [--seeds K] [--first N]  print K futures that diverge at a point\n"
-      "                  (or --follow-mutation)\n"
       "  --time D        simulated duration of the workload, such as 60s or 2m (default: random)\n"
       "  --plan P        fault plan: a file, or one of: sim {} (default: random)\n"
       "  --workload W    client workload: {} (default: random)\n"
@@ -182,7 +180,7 @@ void print_usage(std::FILE* to) {
       "  --mutate NAME   enable a known bug in every broker; may be repeated\n"
       "  --plain         use three nodes and default settings instead of a random configuration\n"
       "  --small         run short simulations with severe faults\n"
-      "  --variant V     with --mutate: run future V of the seed, which adds faults around the mutated branch\n"
+      "  --variant V     with --mutate: run variant V of the seed, which adds faults around the mutated branch\n"
       "  --focus GROUP   bias faults and settings towards one group of known bugs, A to J\n"
       "  --twice         run every simulation twice to check determinism (default: one in twenty)\n"
       "  --trace         print one line per event\n"
@@ -199,7 +197,7 @@ std::string parse_arguments(int argc, const char* const* argv, Arguments& into) 
   const auto words = cli::parse(argc, argv, options_into(into, plan));
   if (!words) return words.error().text;
   if (std::string wrong = check(into); !wrong.empty()) return wrong;
-  if (!into.follow.empty() || into.follows_mutation) into.mode = Mode::futures;
+  if (!into.follow.empty()) into.mode = Mode::futures;
   return plan ? take_plan(into, *plan) : "";  // last, because the command line overrides the plan
 }
 

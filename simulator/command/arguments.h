@@ -38,7 +38,6 @@ struct Arguments {
   bool keep = false;
   bool points = false;              // JSON lines also have the coverage (search/coverage.h)
   std::vector<std::size_t> follow;  // the points that futures are aimed at
-  bool follows_mutation = false;    // they are aimed at the mutated branch instead
   Watched watched;                 // not given: who plays this watches how it goes
   std::vector<std::string> words;  // what a person types to see one seed again, but for the seed
 };

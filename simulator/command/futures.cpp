@@ -2,7 +2,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <ranges>
 
 #include "simulator/command/load.h"
 #include "simulator/command/modes.h"
@@ -18,6 +17,8 @@ namespace {
 Result<std::vector<Moment>> moments_in(const scenario::Scenario& past, const Arguments& arguments) {
   auto options = trial_options(past, false);
   if (!options) return fail(options.error());
+  if (!past.plan || past.plan->random)
+    return fail(Errc::invalid_argument, "--follow needs a scenario with a list of faults");
   options->cluster.mutations = arguments.mutations;
   Coverage coverage;
   Trial trial(std::move(*options));
@@ -37,39 +38,22 @@ const Moment& choose_moment(const std::vector<Moment>& moments, Random random) {
   return *of_point[random.below(of_point.size())];
 }
 
-Result<std::vector<std::string>> futures_of(const scenario::Scenario& past, const Arguments& arguments) {
-  if (!past.plan || past.plan->random)
-    return fail(Errc::invalid_argument, "--follow needs a scenario with a list of faults");
-  const auto numbers = std::views::iota(arguments.first, arguments.first + arguments.count);
-  std::vector<std::string> futures;
-  if (arguments.follows_mutation) {
-    const auto played = play(past, {.mutations = arguments.mutations});
-    if (!played) return fail(played.error());
-    if (played->trial.branch_runs.empty()) return futures;
-    for (const std::uint64_t number : numbers)
-      futures.push_back(scenario::to_yaml(future_of(past, played->trial.branch_runs, number)));
-    return futures;
-  }
-  if (std::ranges::max(arguments.follow) >= Coverage::points())
-    return fail(Errc::invalid_argument, fmt::format("--follow: this build has only {} points", Coverage::points()));
-  const auto moments = moments_in(past, arguments);
-  if (!moments) return fail(moments.error());
-  if (moments->empty()) return futures;
-  for (const std::uint64_t number : numbers) {
-    const Moment& moment = choose_moment(*moments, Random(past.seed).fork(fmt::format("moment {}", number)));
-    futures.push_back(scenario::to_yaml(future_of(past, moment.node, moment.at, number)));
-  }
-  return futures;
-}
-
 }  // namespace
 
 int show_futures(const Arguments& arguments) {
+  if (std::ranges::max(arguments.follow) >= Coverage::points())
+    return exit_with(kExitUsage, fmt::format("--follow: this build has only {} points", Coverage::points()));
   const auto past = load_scenario(arguments.scenario);
   if (!past) return exit_with(kExitUsage, past.error().text);
-  const auto futures = futures_of(*past, arguments);
-  if (!futures) return exit_with(kExitUsage, futures.error().text);
-  fmt::print("{}\n", nlohmann::ordered_json(*futures).dump());
+  const auto moments = moments_in(*past, arguments);
+  if (!moments) return exit_with(kExitUsage, moments.error().text);
+  nlohmann::ordered_json futures = nlohmann::ordered_json::array();
+  for (std::uint64_t number = arguments.first; !moments->empty() && number < arguments.first + arguments.count;
+       ++number) {
+    const Moment& moment = choose_moment(*moments, Random(past->seed).fork(fmt::format("moment {}", number)));
+    futures.push_back(scenario::to_yaml(future_of(*past, moment.node, moment.at, number)));
+  }
+  fmt::print("{}\n", futures.dump());
   return 0;
 }
 

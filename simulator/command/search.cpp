@@ -1,5 +1,5 @@
-// --search: runs small simulations with one mutation until one fails because of it. It uses plain seeds; the search
-// with futures is scripts/ordeal/simulation/search.py. A violation that remains without the mutation is an alarm.
+// --search: runs small simulations with one mutation until one fails because of it. A violation that remains
+// without the mutation is an alarm.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 

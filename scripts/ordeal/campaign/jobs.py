@@ -28,7 +28,7 @@ class Site:
 
 @dataclasses.dataclass(frozen=True)
 class Job:
-    key: str  # unique in its campaign; without one, the outcome is not recorded
+    key: str  # unique in its campaign
     seed: int
     work: Callable[[Site], Row]  # it can be pickled, and contains its plan
 

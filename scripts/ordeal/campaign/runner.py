@@ -87,9 +87,8 @@ class Runner(contextlib.AbstractContextManager["Runner"]):
                 for row in map(pool.result, done):
                     if refine:
                         refine(row)
-                    if row["job"]:
-                        self.ledger.record(row)
-                        progress.add(row)
+                    self.ledger.record(row)
+                    progress.add(row)
                     yield row
                 self.terminal.live("campaign", progress.line())
 

@@ -140,7 +140,7 @@ def search(rows: list[dict], cap_s: float, whole: runner.Runner, arguments) -> N
     for result in campaign.run(jobs.values(), len(jobs)):
         what = f"{result['violated'][0]} after {result['cpu_s']:.0f} s" if result["found"] else f"not found; the mutation took effect in {result['exercised']}"
         alarm = f" · {result['crashed']} crashed; seed {result['alarm']['seed']} fails for another reason" if "alarm" in result else ""
-        terminal.line(f"  search    {result['job']}: {what} · {count(result['seeds'], 'seed')}, {count(result['variants'], 'future')}{alarm}")
+        terminal.line(f"  search    {result['job']}: {what} · {count(result['simulations'], 'seed')}{alarm}")
     if campaign.is_cut_short:
         terminal.line(f"  search    the time budget is used up; {len(jobs) - len(own.rows)} searches remain for the next invocation")
     for row in rows:

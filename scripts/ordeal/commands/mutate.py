@@ -15,9 +15,8 @@ from ordeal.campaign.documents import Row
 from ordeal.campaign.jobs import Job, Site
 from ordeal.cli import Parser
 from ordeal.errors import PASS, UNKNOWN, VIOLATION, usage, worst
-from ordeal.simulation import changed, simulator
+from ordeal.simulation import simulator
 from ordeal.simulation.jobs import Source
-from ordeal.simulation.search import Strategy
 from ordeal.terminal import Terminal, seconds
 from ordeal.toolchain import build
 from ordeal.validation import detection, mutant_build, mutants
@@ -32,8 +31,7 @@ def parser() -> Parser:
         "Measure the search of `ordeal sim`. Small random changes are made to a copy of the broker's state machines: a comparison is "
         "flipped, or a check or a write is dropped. Each mutant is then searched for without any knowledge of it. The exit code is 1 "
         "only if the unchanged broker fails.",
-        "  ./ordeal mutate --sample 1 --budget 10m\n  ./ordeal mutate --sample 1 --revision main~10 --no-futures\n"
-        "  ./ordeal mutate --known DHI",
+        "  ./ordeal mutate --sample 1 --budget 10m\n  ./ordeal mutate --sample 1 --revision main~10\n  ./ordeal mutate --known DHI",
     )
     p.add_argument("--sample", type=int, default=1, metavar="N", help="the seed that chooses the mutants (default 1)")
     p.add_argument("--mutants", type=int, default=40, metavar="N", help="the number of mutants (default 40)")
@@ -41,8 +39,7 @@ def parser() -> Parser:
     p.add_argument("--only", action="append", metavar="TEXT", help="search only for the bugs whose names contain this; can be repeated")
     p.add_argument("--budget", type=positive_duration, default=QUICK_S, metavar="T", help=f"the CPU time per bug (default {QUICK_S}s)")
     p.add_argument("--revision", metavar="REV", help="measure the simulator of this commit, with the same mutants")
-    p.add_argument("--no-futures", action="store_true", help="run only new seeds")
-    p.add_argument("--changed", action="store_true", help="aim at the line of each mutant, as `ordeal sim --changed` would")
+    p.add_argument("--no-futures", action="store_true", help=argparse.SUPPRESS)  # every search runs without them
     p.add_argument("--first", type=int, metavar="N", help="the first seed of each search (default: from the clock)")
     p.add_argument("--list", action="store_true", help="only list the mutants")
     p.add_argument("--out", metavar="DIR", help="the output directory (default runs/<time>-mutate)")
@@ -56,8 +53,6 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
         raise usage(f"--mutants must be from 1 to {mutant_build.MUTANTS_MAX}")
     if arguments.cluster and (arguments.known is None or arguments.revision):
         raise usage("--cluster needs --known without --revision, because the workers have only their own simulator")
-    if arguments.changed and (arguments.known is not None or arguments.revision or arguments.no_futures):
-        raise usage("--changed cannot be combined with --known, --revision or --no-futures")
     sample = mutants.sample(paths.ROOT, arguments.sample, arguments.mutants) if arguments.known is None else []
     groups = {str(one): one.kind for one in sample} or _known(arguments.known, terminal)
     names = shards.of(arguments.shard, every := _selected(list(groups), arguments.only))
@@ -69,18 +64,15 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
     rows: list[Row] = []
     own = ledger.OwnLedger("mutate", arguments.out, ledger.fingerprint([runner.identity_of(arguments), program], ()))
     first = own.new_seed if arguments.first is None else arguments.first
-    options = ["--budget", f"{arguments.budget:g}s", "--first", str(first), *["--no-futures"] * arguments.no_futures]
-    aims = changed.nearest_points([(one.file, one.line) for one in sample], changed.edges_by_line(program)) if arguments.changed else {}
+    options = ["--budget", f"{arguments.budget:g}s", "--first", str(first)]
     numbers = {str(one): number for number, one in enumerate(sample)}
 
     def job_of(name: str) -> Job:
         number = numbers.get(name, -1)
-        targets = aims.get((sample[number].file, sample[number].line), 0) if number >= 0 else 0
-        strategy = Strategy(arguments.budget, 0 if arguments.no_futures else 0.6 if targets else 0.25, targets)
-        source = Source([] if sample else ["--mutate", name], flags=["--points"] * bool(strategy.futures), command=[program] * bool(built))
+        source = Source([] if sample else ["--mutate", name], command=[program] * bool(built))
         if number >= 0 and number not in own.rows[UNCHANGED]["reached_mutants"]:  # so it costs nothing
             return Job(name, first, lambda _: {"exit": PASS, "planted": number in planted, "reached": False, "differed": False})
-        return Job(name, first, functools.partial(_search, source, number, first, strategy))
+        return Job(name, first, functools.partial(_search, source, number, first, arguments.budget))
 
     with runner.Runner(own, arguments, terminal) as campaign:
         alarms = [row for row in campaign.run([job_of(UNCHANGED)] if sample else [], timed=False) if "alarm" in row]
@@ -130,11 +122,11 @@ def _known(groups: str, terminal: Terminal) -> dict[str, str]:
     return {bug["name"]: bug["id"][0] for bug in bugs}
 
 
-def _search(source: Source, mutant: int, first: int, strategy: Strategy, site: Site) -> Row:
+def _search(source: Source, mutant: int, first: int, budget_s: float, site: Site) -> Row:
     with tempfile.NamedTemporaryFile(prefix="ordeal-counts-") as scratch:
         mutant_build.new_counts(counts := Path(scratch.name))
         command = ["env", f"{mutant_build.ENABLED}={mutant}", f"{mutant_build.COUNTS}={counts}", *(source.command or [simulator.program()])]
-        row = detection.search_for(dataclasses.replace(source, command=command), first, strategy, site)
+        row = detection.search_for(dataclasses.replace(source, command=command), first, budget_s, site)
         flags = mutant_build.counts_in(counts)
     row |= {"differed": flags[mutant][1] if mutant >= 0 else row["exercised"] > 0, "exit": VIOLATION if "alarm" in row else PASS}
     return row | ({"reached_mutants": [number for number, (reached, _) in enumerate(flags) if reached]} if mutant < 0 else {})

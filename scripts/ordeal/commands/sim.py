@@ -1,6 +1,8 @@
 """`ordeal sim`: simulated worlds by seed, with progress, a folder for each world that did not pass, and how to see it again."""
 
+import argparse
 import json
+import math
 import os
 import shlex
 import time
@@ -12,7 +14,7 @@ from ordeal.campaign import findings, ledger, runner, shards
 from ordeal.cli import Parser
 from ordeal.config import group_protocol, workloads
 from ordeal.errors import PASS, UNKNOWN, usage
-from ordeal.simulation import changed, marks, pairs, search, simulator, sweeps
+from ordeal.simulation import changed, marks, pairs, simulator, sweeps
 from ordeal.simulation.jobs import Source
 from ordeal.terminal import count, seconds
 from ordeal.toolchain import build
@@ -21,7 +23,6 @@ from ordeal.trial import verdict
 DEFAULT_SEEDS = 10
 DEFAULT_BUDGET = "90s"
 INCONCLUSIVE_MAX = 0.02  # of the simulations of a search that passes
-FUTURES_OF_CHANGES = 0.6  # their share of the CPU time
 
 
 def parser() -> Parser:
@@ -35,11 +36,11 @@ def parser() -> Parser:
     p.add_argument("--seeds", type=positive, metavar="N", help=f"the number of seeds to run (default {DEFAULT_SEEDS})")
     p.add_argument("--first", "--first-seed", type=int, metavar="N", help="the first seed (default: the seed in the plan, or 1)")
     p.add_argument("--scenario", metavar="FILE|NAME", help="run this scenario instead of a generated one, with its own seed unless seeds are given (see docs/formats/scenario.md)")
-    p.add_argument("--budget", metavar="T", help="search for this much CPU time, with new seeds and with futures of those that reached rare code "
+    p.add_argument("--budget", metavar="T", help="run new seeds for this much CPU time "
                                                  f"(default with --corpus or --changed: {DEFAULT_BUDGET})")
     p.add_argument("--corpus", metavar="DIR", help=sweeps.CORPUS_HELP)
-    p.add_argument("--changed", nargs="?", const="HEAD", metavar="REV", help="aim the search at the broker's lines that differ from this commit (default HEAD)")
-    p.add_argument("--no-futures", action="store_true", help="with --budget: run only new seeds")
+    p.add_argument("--changed", nargs="?", const="HEAD", metavar="REV", help="search, and list the broker's lines that differ from this commit and were not reached (default HEAD)")
+    p.add_argument("--no-futures", action="store_true", help=argparse.SUPPRESS)  # every search runs without them
     add_world_options(p)
     p.add_argument("--twice", "--check-determinism", action="store_true", help="run every seed twice and compare the runs (default: one in twenty)")
     p.add_argument("--marks", "--coverage", action="store_true", help="list the rare code branches that were reached and those that were not, and the pairs of features that did not occur")
@@ -70,16 +71,15 @@ def main(arguments, terminal) -> int:
     _check(arguments, is_search)
     build.ensure(terminal, ("ordeal-sim",))
     words, changes = sweeps.arguments_of(arguments), changed.Changes(arguments.changed) if arguments.changed else None
-    share = 0 if arguments.no_futures else FUTURES_OF_CHANGES if changes and changes.points else 0.25
-    strategy = search.Strategy(seconds_of(arguments.budget or DEFAULT_BUDGET), share, changes.points if changes else 0) if is_search else search.Strategy()
+    budget_s = seconds_of(arguments.budget or DEFAULT_BUDGET) if is_search else math.inf
     own = ledger.OwnLedger("sim", arguments.out, ledger.fingerprint(runner.identity_of(arguments), ["ordeal-sim"]))
     with runner.Runner(own, arguments, terminal) as campaign:
         arguments.first = own.new_seed if is_search and arguments.first is None else arguments.first
         seeds = shards.of(arguments.shard, every := _seeds(arguments, is_search))
         if arguments.shard:
             shards.describe(own.file, own.commit, words, every, own.id)
-        template = Source(words, flags=["--twice"] * arguments.twice + ["--keep"] * arguments.keep, limit_s=arguments.limit)
-        sweep = sweeps.Sweep(campaign, template, seeds, strategy, arguments.corpus)
+        template = Source(words, flags=["--twice"] * arguments.twice + ["--keep"] * arguments.keep + ["--points"] * bool(changes), limit_s=arguments.limit)
+        sweep = sweeps.Sweep(campaign, template, seeds, budget_s, arguments.corpus)
         for row in sweep.run(0 if is_search else len(seeds)):
             if arguments.json:
                 print(json.dumps(row), flush=True)
@@ -113,8 +113,6 @@ def _check(arguments, is_search: bool) -> None:
     for name in ("given", "scenario", "keep", "twice", "shard") if is_search else ():
         if getattr(arguments, name):
             raise usage(f"{'a list of seeds' if name == 'given' else f'--{name}'} cannot be combined with a search")
-    if arguments.no_futures and (arguments.corpus or arguments.changed):
-        raise usage("--corpus and --changed need futures", "omit --no-futures")
     if seconds_of(arguments.budget or DEFAULT_BUDGET, "--budget") <= 0 or (arguments.first or 0) < 0:
         raise usage("--budget must be positive, and --first must not be negative")
 

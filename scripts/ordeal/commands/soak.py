@@ -2,6 +2,7 @@
 
 import argparse
 import json
+import math
 import sys
 import time
 from collections import Counter
@@ -13,7 +14,7 @@ from ordeal.cli import Parser
 from ordeal.errors import OUTCOME_WORDS as WORDS
 from ordeal.errors import PASS, usage
 from ordeal.simulation import ledger as recorded_seeds
-from ordeal.simulation import marks, pairs, search, simulator, sweeps
+from ordeal.simulation import marks, pairs, simulator, sweeps
 from ordeal.simulation.jobs import Source
 from ordeal.terminal import count, seconds
 from ordeal.toolchain import build
@@ -108,7 +109,7 @@ def simulations(arguments, terminal) -> dict:
     first = arguments.first or (recorded_seeds.next_seed(recorded_seeds.read(), commit, words) if commit else 1)
     every = simulator.seed_range(first, arguments.seeds or 1000)
     campaign, seeds = opened(arguments, terminal, "sim-ledger.jsonl", ledger.fingerprint(words, ["ordeal-sim"]), words, every)
-    sweep = sweeps.Sweep(campaign, Source(words), seeds, search.Strategy(futures=0.25 * bool(arguments.corpus)), arguments.corpus, SHRINK_S)
+    sweep = sweeps.Sweep(campaign, Source(words), seeds, math.inf, arguments.corpus, SHRINK_S)
     rows = sorted(sweep.run(len(seeds)), key=lambda row: row["seed"])
     if commit and rows:
         took_s = sum(row["took_s"] for row in rows) / (arguments.jobs or build.jobs())

@@ -40,14 +40,14 @@ def lines_in(diff: str) -> list[Line]:
     return sorted(set(found))
 
 
-def edges_by_line(program: str) -> dict[Line, int]:
+def edges_by_line() -> dict[Line, int]:
     """An edge belongs to its own line, and to the lines at which its function was inlined."""
-    addresses = simulator.ask("--list", "edges", command=[program])
+    addresses = simulator.ask("--list", "edges")
     if not addresses:
         raise OrdealError("this build of the simulator has no edge coverage", "use a build with mutations and without sanitizers")
     edges: dict[Line, int] = defaultdict(int)
     point = -1
-    for text in _output("addr2line", "-a", "-i", "-e", program, given="\n".join(map(hex, addresses))).splitlines():
+    for text in _output("addr2line", "-a", "-i", "-e", simulator.program(), given="\n".join(map(hex, addresses))).splitlines():
         if text.startswith("0x"):
             point += 1
         elif place := re.search(r"/(broker/[\w/]+\.(?:cpp|h)):([1-9]\d*)", text):
@@ -55,24 +55,20 @@ def edges_by_line(program: str) -> dict[Line, int]:
     return edges
 
 
-def nearest_points(lines: list[Line], edges: dict[Line, int]) -> dict[Line, int]:
-    known = sorted(edges)
-    nearest = {line: known[max(0, bisect.bisect_right(known, line) - 1)] for line in lines}
-    return {line: edges[near] for line, near in nearest.items() if near[0] == line[0] and 0 <= line[1] - near[1] <= BLOCK_LINES}
-
-
 class Changes:
     def __init__(self, revision: str):
         paths.need_checkout("--changed")
         diff = _output("git", "diff", "-U0", "--no-color", "--no-ext-diff", "--dst-prefix=b/", "--end-of-options", revision, "--", *COVERED)
         self.revision, self.lines = revision, lines_in(diff)
-        edges = edges_by_line(simulator.program()) if self.lines else {}
-        self.points_of = nearest_points(self.lines, edges)
-        # The nearest edge is good enough for aiming, but often belongs to another branch.
+        edges = edges_by_line() if self.lines else {}
+        known = sorted(edges)
+        self.points_of: dict[Line, int] = {}
+        for line in self.lines:
+            nearest = known[max(0, bisect.bisect_right(known, line) - 1)]
+            if nearest[0] == line[0] and 0 <= line[1] - nearest[1] <= BLOCK_LINES:
+                self.points_of[line] = edges[nearest]
+        # The nearest edge often belongs to another branch, so it counts only if no line has its own.
         self.lines = [line for line in self.lines if line in edges] or self.lines
-        self.points = 0
-        for points in self.points_of.values():
-            self.points |= points
 
     def missed(self, reached: int) -> list[Line]:
         return [line for line in self.lines if not self.points_of.get(line, 0) & reached]

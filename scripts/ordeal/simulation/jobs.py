@@ -24,7 +24,7 @@ class Source:
     options: Sequence[str]
     seed: int | None = None
     scenario: str = ""
-    origin: str = "seed"  # or future, or corpus
+    origin: str = "seed"  # or corpus
     flags: Sequence[str] = ()  # those that do not change the simulation
     limit_s: float = simulator.WORLD_LIMIT_S
     command: Sequence[str] = ()  # of another build of the simulator
@@ -81,10 +81,6 @@ class Source:
             if row["exit"] == HARNESS and row.get("outcome") != "harness":  # a second run may have differed
                 row |= {"outcome": "harness", "sentence": row["said"].partition("\n")[0] if "digest" in row else row["sentence"]}
             return row | {"origin": self.origin, "marks": json.loads(marks.read_text()) if marks.is_file() else {}}
-
-    def futures(self, aim: Sequence[str], first: int, count: int, _: Site | None = None) -> Row:
-        with self.with_scenario(self.as_scenario(), "")._arguments() as (words, _output):
-            return {"futures": simulator.ask(*words, *aim, "--first", str(first), "--seeds", str(count), command=self.command)}
 
     def shrink(self, given: Path, small: Path, budget_s: float) -> subprocess.CompletedProcess[str]:
         """The exit code is 0 if it has written a scenario that fails in the same way."""

@@ -44,9 +44,9 @@ def explained(code: int, rows: list[dict]) -> bool:
     return code in KNOWN_CODES and (code != VIOLATION or any(OUTCOMES.get(row.get("outcome")) == VIOLATION for row in rows))
 
 
-def ask(*words: str, command: Sequence[str] = ()):
+def ask(*words: str):
     """A question that is no world, such as --list bugs: its JSON."""
-    done = run([*words, "--json"], command=command)
+    done = run([*words, "--json"])
     try:
         return json.loads(done.stdout)
     except ValueError:

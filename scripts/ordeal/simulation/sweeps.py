@@ -15,7 +15,7 @@ from ordeal.campaign.runner import Runner
 from ordeal.errors import HARNESS, OUTCOME_WORDS, PASS, VIOLATION
 from ordeal.simulation.corpus import Corpus
 from ordeal.simulation.jobs import Source
-from ordeal.simulation.search import Search, Strategy
+from ordeal.simulation.search import Search
 from ordeal.terminal import count
 
 VIOLATIONS_SHOWN = 3  # per simulated run
@@ -37,12 +37,12 @@ def arguments_of(arguments: argparse.Namespace) -> list[str]:
 
 class Sweep:
     def __init__(
-        self, runner: Runner, template: Source, seeds: Iterable[int | None], strategy: Strategy, corpus: str | None, shrink_s: float = 0
+        self, runner: Runner, template: Source, seeds: Iterable[int | None], budget_s: float, corpus: str | None, shrink_s: float = 0
     ):
         self._runner, self._shrink_s, self._corpus = runner, shrink_s, Corpus(Path(corpus)) if corpus else None
-        flags = [*template.flags, *["--points"] * bool(corpus or strategy.futures)]
+        flags = [*template.flags, *["--points"] * bool(corpus)]
         scenarios = self._corpus.scenarios(time.time_ns()) if self._corpus else ()
-        self.search = Search(dataclasses.replace(template.with_files(), flags=flags), seeds, strategy, scenarios)
+        self.search = Search(dataclasses.replace(template.with_files(), flags=flags), seeds, budget_s, scenarios)
         earlier = runner.ledger.rows.values()
         self.marks = Counter(name for row in earlier for name in row["new_marks"])
         self._met = Counter(findings.name_of(row) for row in earlier if row["exit"] != PASS)
@@ -53,17 +53,13 @@ class Sweep:
             self.search.learn(row)
             yield row
         try:
-            yield from (
-                row for row in self._runner.run(self.search.jobs(), total, refine=self._refine) if row["job"] and "reused" not in row
-            )
+            yield from (row for row in self._runner.run(self.search.jobs(), total, refine=self._refine) if "reused" not in row)
         finally:
             if self._corpus:
                 self._runner.terminal.line(f"corpus: {count(self._corpus.save(self.search.worth_saving()), 'scenario')}")
 
     def _refine(self, row: Row) -> None:
         source, template, terminal = self.search.learn(row), self.search.template, self._runner.terminal
-        if not row["job"]:
-            return
         if self._corpus and source and source.origin == "corpus":
             self._corpus.observe(source, row)
         row["new_marks"] = sorted(name for name, many in row["marks"].items() if many and not self.marks[name])

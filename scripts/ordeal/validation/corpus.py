@@ -12,7 +12,6 @@ from ordeal.campaign.jobs import Job
 from ordeal.errors import HARNESS, PASS, UNKNOWN, USAGE, VIOLATION, OrdealError
 from ordeal.simulation import simulator
 from ordeal.simulation.jobs import Source
-from ordeal.simulation.search import Strategy
 from ordeal.validation import detection
 
 CAUGHT, MISSED, NEEDS, NOT = "caught", "MISSED", "needs feature", "not applicable"
@@ -104,7 +103,7 @@ def search_job(bug: dict, turn: int, cap_s: float, words: list[str]) -> Job:
     """Some bugs do harm only together with another. That much of its script a search may know."""
     mutations = [word for name in (bug["name"], *_script(bug).get("with", ())) for word in ("--mutate", name)]
     source, first = Source([*words, "--small", "--focus", bug["group"], *mutations]), 1 + turn * SEARCH_STRIDE
-    return Job(f"{bug['name']} {turn + 1}", first, functools.partial(detection.search_for, source, first, Strategy(cap_s, 0.5, follows_mutation=True)))
+    return Job(f"{bug['name']} {turn + 1}", first, functools.partial(detection.search_for, source, first, cap_s))
 
 
 def summary_of(results: list[dict], cap_s: float, expected: str) -> dict | None:
@@ -113,13 +112,11 @@ def summary_of(results: list[dict], cap_s: float, expected: str) -> dict | None:
         return None
     hits = [r for r in results if r["found"]]
     out = {"searches": len(results), "found": len(hits), "cap_s": cap_s, "named": sorted({expected if expected in r["violated"] else r["violated"][0] for r in hits}),
-           "first_seed": hits[0]["seed"] if hits else None, "seeds_tried": sum(r["seeds"] for r in results),
-           "variants_tried": sum(r["variants"] for r in results), "exercised": sum(r["exercised"] for r in results)}
-    if hits and hits[0]["origin"] == "future":
-        out["first_variant"] = hits[0]["variants"]
+           "first_seed": hits[0]["seed"] if hits else None, "seeds_tried": sum(r["simulations"] for r in results),
+           "variants_tried": 0, "exercised": sum(r["exercised"] for r in results)}
     if len(hits) * 2 > len(results):
         # A search that ended at its cap counts as a large value, which the median of three can bear.
-        out["median_seeds"] = round(statistics.median([r["seeds"] if r["found"] else 10**9 for r in results]))
+        out["median_seeds"] = round(statistics.median([r["simulations"] if r["found"] else 10**9 for r in results]))
         out["median_cpu_s"] = round(statistics.median([r["cpu_s"] if r["found"] else 10**9 for r in results]), 1)
     return out
 

@@ -1,5 +1,6 @@
-"""The guided search and its campaigns, with the real simulator: futures, the corpus, shards, and a cluster of two workers."""
+"""Searches and campaigns with the real simulator: changed lines, the corpus, shards, and a cluster of two workers."""
 
+import dataclasses
 import json
 import signal
 import subprocess
@@ -13,7 +14,7 @@ from harness import environment, ordeal, start, told
 
 from ordeal.campaign.jobs import Site
 from ordeal.simulation import changed, jobs, simulator
-from ordeal.simulation.search import members, points_of
+from ordeal.simulation.search import Search
 from ordeal.tail import Tail
 from ordeal.terminal import Terminal
 
@@ -32,25 +33,33 @@ def trace_of(tmp_path, scenario):
 
 
 @pytest.mark.long
-def test_a_future_shares_its_past_up_to_a_changed_line_and_then_diverges(tmp_path):
-    past = jobs.Source(("--plain", "--time", "12s"), 1, flags=["--points"])
-    source = Path(changed.paths.ROOT, "broker/meta/controller_elections.cpp")
-    points = 0
-    for (file, _), edges in changed.edges_by_line(simulator.program()).items():
-        points |= edges if source.match(file) else 0
-    reached = members(points & points_of(past.simulate())[1])
+def test_a_changed_line_is_reached_or_missed(monkeypatch):
+    edges, sweep = changed.edges_by_line(), Search(jobs.Source(("--plain", "--time", "12s"), flags=["--points"]), [], 0)
+    sweep.learn(dataclasses.replace(sweep.template, seed=1).job().run(None))
+    monkeypatch.setattr(changed, "lines_in", lambda _: [line for line in edges if line[0].endswith("controller_elections.cpp")])
+    changes = changed.Changes("HEAD")
+    assert 0 < len(changes.missed(sweep.reached)) < len(changes.lines)
+
+
+@pytest.mark.long
+def test_a_future_shares_its_past_and_then_diverges(tmp_path):
+    past = jobs.Source(("--plain", "--time", "12s"), 1)
+    (tmp_path / "past.yaml").write_text(past.as_scenario())
+    edges = [points for (file, _), points in changed.edges_by_line().items() if file.endswith("controller_elections.cpp")]
+    follow = [word for points in edges for word in ("--follow", str(points.bit_length() - 1))]
+    futures = simulator.ask("--scenario", str(tmp_path / "past.yaml"), *follow, "--seeds", "8")
     before, moments = trace_of(tmp_path, past.as_scenario()), []
-    for future in past.futures(["--follow", str(reached[-1])], 1, 8)["futures"]:
+    for future in futures:
         differing = next(theirs for ours, theirs in zip(before, trace_of(tmp_path, future), strict=False) if ours != theirs)
         moments.append(float(differing.split()[0]))
     assert max(moments) > 2 and len(set(moments)) > 1  # the first fault comes after 2 s
 
 
 @pytest.mark.long
-def test_a_search_runs_futures_and_continues_from_its_corpus(tmp_path):
+def test_a_search_continues_from_its_corpus(tmp_path):
     corpus = tmp_path / "corpus"
     first = ordeal(tmp_path, "sim", "--first", "1", "--seeds", "26", "--corpus", str(corpus), "--json", *SHORT)
-    assert first.returncode == 0 and {row["origin"] for row in rows(first)} == {"seed", "future"}, told(first)
+    assert first.returncode == 0 and {row["origin"] for row in rows(first)} == {"seed"}, told(first)
     assert list(corpus.glob("rare-*.yaml"))
     (corpus / "mine.yaml").write_text("name: mine\ncluster: {nodes: 9}\n")
     for file in sorted(corpus.glob("rare-*.yaml"))[1:]:
