@@ -153,7 +153,7 @@ def test_a_machine_that_cannot_cut_links_of_clients_says_what_it_lacks(monkeypat
     able = [{"name": name, "ok": True} for name in external.NEEDED_FOR_LINKS]
     assert doctor(json.dumps({"capabilities": able})) == ""
     assert doctor(json.dumps({"capabilities": able[1:]})) == f"this machine lacks {external.NEEDED_FOR_LINKS[0]}"
-    assert "did not report" in doctor("what?")
+    assert "printed no report" in doctor("what?")
 
 
 def test_a_plan_that_is_possible_stays_as_it_was_written():

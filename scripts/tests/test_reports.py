@@ -272,6 +272,8 @@ def test_a_property_that_was_not_checked_says_so_with_its_reason_in_every_output
     run = model.load(make.write("pass", tmp_path / "run"))
     run.properties[0].update(status="unknown", checked=False, why="no consumer read a record")
     verdict.show(Terminal(), run.folder, run.verdict, "")
+    assert "not checked: lost-write" in capsys.readouterr().out  # a PASS leaves the reason to the reports
+    verdict.show(Terminal(), run.folder, run.verdict | {"verdict": "unknown"}, "")
     for text in (render.html(run), render.summary(run), render.junit(run), capsys.readouterr().out):
         assert "not checked" in text and "no consumer read a record" in text
     suite = ElementTree.fromstring(render.junit(run)).find("testsuite")
