@@ -49,16 +49,21 @@ def conclude(rows: Collection[Row], noun: str, directory: Path, terminal: Termin
     """Shows the findings and the totals, and writes them to junit.xml. Without any run, the result is UNKNOWN."""
     found, counts = grouped(rows), tally(rows)
     totals = f"{count(len(rows), noun)}: {', '.join(f'{many:,} {word}' for word, many in counts.items() if many) or 'nothing was run'}"
-    suite = ElementTree.Element("testsuite", name="ordeal campaign", tests=str(1 + len(found)))
-    whole = ElementTree.SubElement(suite, "testcase", name=f"{noun}s were run")
-    ElementTree.SubElement(whole, "system-out" if rows else "error").text = totals
-    for finding in found:
-        case = ElementTree.SubElement(suite, "testcase", name=printable(finding["name"]))
-        text = printable(f"{count(finding['runs'], noun)}, first with seed {finding['seeds'][0]}: {finding.get('sentence', '')}")
-        ElementTree.SubElement(case, "failure" if finding["exit"] == VIOLATION else "error", message=text)
-    ElementTree.ElementTree(suite).write(directory / "junit.xml", "utf-8")
+    write_junit(rows, noun, directory)
     show(terminal, found)
     terminal.line(f"{totals} · {paths.shown(directory)}")
     code = worst([row["exit"] for row in rows] or [UNKNOWN])
     terminal.lines([f"  next: {finding['again']}" for finding in found if finding["exit"] == code and "again" in finding][:1])
     return {"exit": code, **counts, "findings": found}
+
+
+def write_junit(rows: Collection[Row], noun: str, directory: Path) -> None:
+    found = grouped(rows)
+    suite = ElementTree.Element("testsuite", name="ordeal campaign", tests=str(1 + len(found)))
+    whole = ElementTree.SubElement(suite, "testcase", name=f"{noun}s were run")
+    ElementTree.SubElement(whole, "system-out" if rows else "error").text = count(len(rows), noun)
+    for finding in found:
+        case = ElementTree.SubElement(suite, "testcase", name=printable(finding["name"]))
+        text = printable(f"{count(finding['runs'], noun)}, first with seed {finding['seeds'][0]}: {finding.get('sentence', '')}")
+        ElementTree.SubElement(case, "failure" if finding["exit"] == VIOLATION else "error", message=text)
+    ElementTree.ElementTree(suite).write(directory / "junit.xml", "utf-8")

@@ -72,7 +72,7 @@ def main(arguments, terminal) -> int:
     if campaign.is_cut_short:
         terminal.line("the time was up before every bug had been tested")
         return VIOLATION if corpus.outcome(rows) == VIOLATION else UNKNOWN
-    shards.conclude(own, runner.identity_of(arguments), [bug["id"] for bug in every], [{"item": row["id"], "exit": corpus.outcome([row])} for row in rows])
+    shards.conclude(own, runner.identity_of(arguments), [bug["id"] for bug in every], [{"item": row["id"], "exit": corpus.outcome([row])} for row in rows], has_junit=True)
     if arguments.json:
         for row in rows:
             print(json.dumps(row), flush=True)

@@ -57,7 +57,7 @@ def main(arguments, terminal) -> int:
         if arguments.json:
             print(json.dumps(row), flush=True)
     rows = [own.rows[key] for key in specs if key in own.rows]
-    results = [{"item": row["job"], "exit": truth.outcome([row]), "sentence": row["why_not"], "folder": row["folder"]} for row in rows]
+    results = [{"item": row["job"], "seed": row["seed"], "exit": truth.outcome([row]), "sentence": row["why_not"], "folder": row["folder"]} for row in rows]
     shards.conclude(own, runner.identity_of(arguments), list(every), results)
     if arguments.record:
         from ordeal.reports import truth as pages
