@@ -168,6 +168,20 @@ def test_a_duplicate_of_the_workload_is_accepted_only_within_the_evidence(tmp_pa
     assert (verdict["verdict"], "producer-snapshot" in verdict["reasons"][-1]) == (outcome, is_named)
 
 
+@pytest.mark.parametrize(
+    ("previous", "epoch", "offset", "defect"), [(1, 2, 7, "skipped-epoch"), (1, 1, 7, ""), (3, 2, 7, ""), (1, 2, 6, ""), (1, 2, 8, "")]
+)
+def test_a_skipped_epoch_explains_only_the_committed_offsets_that_its_leader_truncated(tmp_path, previous, epoch, offset, defect):
+    (tmp_path / "nodes" / "1").mkdir(parents=True)
+    (tmp_path / "nodes" / "1" / "broker.log").write_text(
+        f"[Broker id=1] Leader t-9 starts at leader epoch {epoch} from offset 10, high watermark 7, Previous leader Some({previous}) and"
+        " previous leader epoch was 0.\nTruncating t-9 to offset 7 below high watermark 8\n"
+    )
+    violation = Violation("inconsistent-offsets", f"in t/9, n1 delivered v1 of epoch 0 at offset {offset}, and then another record")
+    Journal(tmp_path, {}, ()).record_violation("replicas-compared", "t", violation, 0, [])
+    assert violation.defect == defect
+
+
 def test_incomplete_evidence_never_passes(tmp_path):
     assert checked(tmp_path)["verdict"] == "unknown"
     record(tmp_path, compared=False)

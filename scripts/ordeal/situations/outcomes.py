@@ -20,6 +20,7 @@ KNOWN_DEFECTS = {
     "KAFKA-12890": "a group waits forever for a member that never sends SyncGroup",
     DIVERGENCE: "a replica that is away while a tombstone or a transaction marker is compacted away never learns of it",
     "compacted-epoch": "a replica that has copied a compacted log reports too late an end for an epoch, so followers may not truncate",
+    "skipped-epoch": "a leader that never applies the epoch of another leader commits records by its followers' outdated positions",
     "repeated-marker": "with transaction version 1, a late copy of a marker ends the producer's next transaction",
     "producer-snapshot": "a restarted broker knows only the last batch of each producer, and rejects the retry of an earlier one",
 }
@@ -71,6 +72,24 @@ def without_markers(run: Path) -> set[str]:
     return found
 
 
+def lost_by_skipped_epoch(run: Path, text: str) -> bool:
+    """Whether a broker succeeded itself across an epoch, then committed the offset that a violation names, and truncated it."""
+    if not (named := re.search(r"in (\S+)/(\d+), .*? at offset (\d+)", text)):
+        return False
+    partition, offset = re.escape(f"{named[1]}-{named[2]}"), int(named[3])
+    leads = re.compile(rf"id=(\d+)\] Leader {partition} .* at leader epoch (\d+) .* watermark (\d+),.* leader Some\(\1\) .* was (\d+)")
+    truncates = re.compile(rf"Truncating {partition} to offset (\d+) below high watermark (\d+)")
+    for path in run.glob("nodes/*/broker.log"):
+        has_skipped = False
+        with path.open(errors="replace") as log:
+            for line in log:
+                if match := leads.search(line):
+                    has_skipped |= int(match[2]) > int(match[4]) + 1 and int(match[3]) <= offset
+                elif has_skipped and (match := truncates.search(line)) and int(match[1]) <= offset < int(match[2]):
+                    return True
+    return False
+
+
 class Journal:
     """Appends outcomes to the run directory. It is thread-safe."""
 
@@ -93,6 +112,8 @@ class Journal:
         self.reached[situation] += 1
         if violation.property in OF_SKIPPED_MARKER and any(one.startswith(prefix) for one in without_markers(self.run)):
             violation.defect = SKIPPED_MARKER
+        if violation.property in ("inconsistent-offsets", "lost-write") and lost_by_skipped_epoch(self.run, str(violation)):
+            violation.defect = "skipped-epoch"
         if violation.defect not in self._accepted:
             self.alarm = self.alarm or f"{violation.property}: {violation}"
         fields = {"property": violation.property, "text": str(violation), "defect": violation.defect}
