@@ -109,6 +109,9 @@ def junit(document: dict) -> str:
             ElementTree.SubElement(case, "failure", message=row.get("why", "")).text = f"expected {row['property']}\n{row.get('again', '')}"
         elif row["code"] != CAUGHT:
             ElementTree.SubElement(case, "skipped", message=f"{row['code']}: {row.get('why', '')}")
+    if document.get("cut_short"):
+        suite.attrib.update(tests=str(len(rows) + 1), errors="1")
+        ElementTree.SubElement(ElementTree.SubElement(suite, "testcase", name="the campaign is complete"), "error", message="the time was up")
     root = ElementTree.Element("testsuites")
     root.append(suite)
     return xml_document(root)

@@ -14,7 +14,7 @@ SETTLED = "undecided"
 QUESTIONS = {"durable": "Acknowledged writes", "exactly-once": "Pipelines"}  # by the strict promise set
 AMOUNTS = {"none": "none", "found": "some", "may": "possibly some"}
 COUNTED = {"lost-write": "lost", "input-skipped": "skipped", "input-processed-twice": "duplicated"}
-OMITTED = ("folder", "strictly", "reasons", "job", "campaign", "ok", "info", "fail")  # of the machine that ran it, or told elsewhere in the row
+OMITTED = ("folder", "strictly", "reasons", "job", "campaign", "ok", "info", "fail")  # of the machine that ran it, or stated elsewhere in the row
 
 
 def record(path: Path, rows: list[dict]) -> None:

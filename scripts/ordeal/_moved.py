@@ -21,6 +21,10 @@ MOVED = {
     "ordeal.spec": "ordeal.config.spec",
     "ordeal.workloads": "ordeal.config.workloads",
     "ordeal.agent": "ordeal.targets.disturbed.agent",
+    "ordeal.workers": "ordeal.campaign.workers",
+    "ordeal.simulation.guided": "ordeal.simulation.sweeps",
+    "ordeal.simulation.soak": "ordeal.commands.soak",
+    "ordeal.dev.suite_runner": "ordeal.dev.testing.summary",
 }
 # Modules that have the same name in another package.
 _BY_PACKAGE = {
@@ -43,6 +47,7 @@ _BY_PACKAGE = {
     ("config", "targets.ssh"): "inventory",
     ("agent", "targets.disturbed.agent"): "dns firewall impairer mounts network nodes pods relay server startup",
     ("simulation", "campaign"): "findings shards",
+    ("dev", "dev.testing"): "selection suites",
     ("compare", "campaign"): "availability",
 }
 MOVED |= {f"ordeal.{old}.{name}": f"ordeal.{new}.{name}" for (old, new), names in _BY_PACKAGE.items() for name in names.split()}

@@ -85,7 +85,7 @@ def test_an_interrupted_campaign_resumes_and_repeats_nothing(tmp_path, command, 
 
 def test_an_unfinished_campaign_is_no_pass_and_other_options_do_not_continue_it(tmp_path):
     assert ordeal("truth", "--max-time", "0.000001ms", runs=tmp_path).returncode == 2
-    assert 'name="not run"><error' in (tmp_path / "truth" / "junit.xml").read_text()
+    assert "<error>not run: " in (tmp_path / "truth" / "junit.xml").read_text()
     assert ordeal("corpus", "--max-time", "0.000001ms", runs=tmp_path).returncode == 2
     out = ("--out", str(tmp_path / "out"))
     assert "to resume" in ordeal("sim", "--seeds", "100000", "--max-time", "1s", *out, runs=tmp_path).stdout

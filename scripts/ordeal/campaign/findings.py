@@ -23,12 +23,12 @@ def name_of(row: Row) -> str:
 
 
 def grouped(rows: Iterable[Row]) -> list[Row]:
-    by_name: dict[str, list[Row]] = defaultdict(list)
+    by_name: dict[tuple[str, int], list[Row]] = defaultdict(list)
     for row in rows:
         if row["exit"] != PASS:
-            by_name[name_of(row)].append(row)
+            by_name[name_of(row), row["exit"]].append(row)
     found = []
-    for name, some in by_name.items():
+    for (name, _), some in by_name.items():
         best = max(some, key=lambda row: (bool(row.get("shrunk")), bool(row.get("folder"))))
         example = {key: best[key] for key in ("exit", "sentence", "again", "folder", "shrunk") if best.get(key)}
         found.append({"name": name, "runs": len(some), "seeds": sorted({row["seed"] for row in some})} | example)
@@ -41,29 +41,29 @@ def show(terminal: Terminal, found: list[Row]) -> None:
         terminal.lines(f"    {key}: {paths.shown(Path(finding[key]))}" for key in ("folder", "shrunk") if key in finding)
 
 
-def tally(rows: Collection[Row]) -> dict[str, int]:
-    return {word: sum(row["exit"] == code for row in rows) for code, word in OUTCOME_WORDS.items()}
-
-
-def conclude(rows: Collection[Row], noun: str, directory: Path, terminal: Terminal) -> Row:
-    """Shows the findings and the totals, and writes them to junit.xml. Without any run, the result is UNKNOWN."""
-    found, counts = grouped(rows), tally(rows)
-    totals = f"{count(len(rows), noun)}: {', '.join(f'{many:,} {word}' for word, many in counts.items() if many) or 'nothing was run'}"
-    write_junit(rows, noun, directory)
+def conclude(rows: Collection[Row], noun: str, directory: Path, terminal: Terminal, unmet: str = "", inconclusive_max: float = 0) -> Row:
+    """Shows the findings and the totals, and writes junit.xml. `unmet` is a reason against a pass that no run has."""
+    found, counts = grouped(rows), {word: sum(row["exit"] == code for row in rows) for code, word in OUTCOME_WORDS.items()}
+    is_tolerated = 0 < counts[OUTCOME_WORDS[UNKNOWN]] <= inconclusive_max * len(rows)
+    decisive = [finding for finding in found if not (is_tolerated and finding["exit"] == UNKNOWN)]
+    write_junit(decisive, count(len(rows), noun), unmet or ("" if rows else "nothing was run"), directory)
     show(terminal, found)
-    terminal.line(f"{totals} · {paths.shown(directory)}")
-    code = worst([row["exit"] for row in rows] or [UNKNOWN])
+    terminal.lines([unmet] * bool(unmet))
+    totals = ", ".join(f"{many:,} {word}" for word, many in counts.items() if many) or "nothing was run"
+    terminal.line(f"{count(len(rows), noun)}: {totals} · {paths.shown(directory)}")
+    code = worst([UNKNOWN if unmet or not rows else PASS, *(finding["exit"] for finding in decisive)])
+    if code == PASS and is_tolerated:
+        terminal.line(f"no violation was found, and at most {inconclusive_max:.0%} of the {noun}s were inconclusive")
     terminal.lines([f"  next: {finding['again']}" for finding in found if finding["exit"] == code and "again" in finding][:1])
     return {"exit": code, **counts, "findings": found}
 
 
-def write_junit(rows: Collection[Row], noun: str, directory: Path) -> None:
-    found = grouped(rows)
+def write_junit(found: list[Row], total: str, unmet: str, directory: Path) -> None:
     suite = ElementTree.Element("testsuite", name="ordeal campaign", tests=str(1 + len(found)))
-    whole = ElementTree.SubElement(suite, "testcase", name=f"{noun}s were run")
-    ElementTree.SubElement(whole, "system-out" if rows else "error").text = count(len(rows), noun)
+    whole = ElementTree.SubElement(suite, "testcase", name="the campaign is complete")
+    ElementTree.SubElement(whole, "error" if unmet else "system-out").text = unmet or total
     for finding in found:
         case = ElementTree.SubElement(suite, "testcase", name=printable(finding["name"]))
-        text = printable(f"{count(finding['runs'], noun)}, first with seed {finding['seeds'][0]}: {finding.get('sentence', '')}")
+        text = printable(f"{count(finding['runs'], 'run')}, first with seed {finding['seeds'][0]}: {finding.get('sentence', '')}")
         ElementTree.SubElement(case, "failure" if finding["exit"] == VIOLATION else "error", message=text)
     ElementTree.ElementTree(suite).write(directory / "junit.xml", "utf-8")

@@ -19,6 +19,7 @@ from ordeal.tail import Tail, append
 from ordeal.toolchain.build import TRIAL_TARGETS
 
 FILE, UNFINISHED = "ledger.jsonl", "unfinished.json"
+ALWAYS = ("folder", "digest", "cpu_ms", "simulated_s")  # stored as null if an outcome lacks them
 
 
 class Ledger:
@@ -26,7 +27,7 @@ class Ledger:
 
     def __init__(self, file: Path, fingerprint: str, wanted: Iterable[str] | None):
         file.parent.mkdir(parents=True, exist_ok=True)
-        rows = Tail(file).read()
+        rows = [{key: value for key, value in row.items() if value is not None or key not in ALWAYS} for row in Tail(file).read()]
         latest = str(rows[-1].get("campaign")) if rows else ""
         own = rows if latest.startswith(fingerprint) else []
         self.rows = {row["job"]: row for row in own if row.get("campaign") == latest and row["exit"] != HARNESS and not row.get("repeat")}
@@ -41,7 +42,7 @@ class Ledger:
 
     def record(self, row: Row) -> None:
         self.rows[row["job"]] = row
-        append(self.file, {"commit": self.commit, "folder": None, **row, "campaign": self.id})
+        append(self.file, {"commit": self.commit, **dict.fromkeys(ALWAYS), **row, "campaign": self.id})
 
     def close(self, is_finished: bool) -> bool:
         """Returns whether the campaign needs --out to be resumed."""

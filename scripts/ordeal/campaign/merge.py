@@ -7,7 +7,8 @@ from pathlib import Path
 from ordeal import paths
 from ordeal.campaign import documents, findings, shards
 from ordeal.campaign.documents import Row
-from ordeal.errors import HARNESS, UNKNOWN, usage, worst
+from ordeal.errors import HARNESS, usage, worst
+from ordeal.terminal import Terminal
 
 LEDGERS = ("ledger.jsonl", "sim-ledger.jsonl", shards.RESULTS)
 MISSING_SHOWN = 1000
@@ -44,7 +45,7 @@ def _relocated(row: Row, shard: Path, out: Path) -> Row:
     return row | {"folder": str(run), "again": f"{paths.COMMAND} replay {paths.shown(run)}"} | shrunk
 
 
-def merge(whole: Row, directories: list[Path], out: Path) -> Row:
+def merge(whole: Row, directories: list[Path], out: Path, terminal: Terminal) -> Row:
     seeds = whole.get("items") or range(whole["first"], whole["first"] + whole["seeds"])
     runs: dict[object, tuple[Row, Path]] = {}
     for shard in directories:
@@ -65,13 +66,6 @@ def merge(whole: Row, directories: list[Path], out: Path) -> Row:
     (out / whole["ledger"]).write_text("".join(json.dumps(row) + "\n" for row in rows))
     shards.describe(out / whole["ledger"], whole["commit"], whole["options"], seeds)
     missing = [seed for seed in seeds if seed not in runs]
-    codes = [row["exit"] for row in rows]
-    return {
-        "exit": worst(codes + [UNKNOWN] * bool(missing)),
-        "runs": len(rows),
-        **findings.tally(rows),
-        "missing": len(missing),
-        "missing_seeds": missing[:MISSING_SHOWN],
-        "findings": findings.grouped(rows),
-        "directory": str(out),
-    }
+    unmet = f"{len(missing):,} of {whole['seeds']:,} seeds or items did not run, first {missing[0]}" if missing else ""
+    extent = {"runs": len(rows), "missing": len(missing), "missing_seeds": missing[:MISSING_SHOWN], "directory": str(out)}
+    return findings.conclude(rows, "run", out, terminal, unmet) | extent

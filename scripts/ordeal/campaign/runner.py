@@ -48,7 +48,7 @@ class Runner(contextlib.AbstractContextManager["Runner"]):
         self.jobs: int | None = arguments.jobs
         self.deadline = time.monotonic() + (arguments.max_time or math.inf)
         self.is_cut_short = False
-        self._cluster = arguments.cluster
+        self.cluster = arguments.cluster
         if ledger.rows:
             terminal.line(f"resuming: {paths.shown(ledger.file)} already has {count(len(ledger.rows), 'run')}")
 
@@ -71,7 +71,7 @@ class Runner(contextlib.AbstractContextManager["Runner"]):
         running: set[futures.Future[Row]] = set()
         waiting, progress = iter(jobs), Progress(total)
         site = Site(self.directory, self.terminal, self.ledger.findings)
-        with workers.connect(self._cluster, self.jobs or (1 if trials else build.jobs()), trials, site) as pool:
+        with workers.connect(self.cluster, self.jobs or (1 if trials else build.jobs()), trials, site) as pool:
             while True:
                 while len(running) < pool.slots() and (job := next(waiting, None)):
                     if job.key in self.ledger.rows:

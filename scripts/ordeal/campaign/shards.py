@@ -9,7 +9,8 @@ from ordeal.arguments import shard_of
 from ordeal.campaign import findings
 from ordeal.campaign.documents import Row
 from ordeal.campaign.ledger import Ledger
-from ordeal.errors import UNKNOWN, usage
+from ordeal.errors import usage
+from ordeal.terminal import count
 
 T = TypeVar("T")
 FILE, RESULTS = "soak.json", "results.jsonl"
@@ -29,14 +30,17 @@ def describe(ledger: Path, commit: str, options: list[str], every: Sequence[obje
     ledger.with_name(FILE).write_text(json.dumps(document | extent, indent=1) + "\n")
 
 
-def conclude(ledger: Ledger, options: Row, every: Sequence[str], results: list[Row], has_junit: bool = False) -> None:
+def conclude(ledger: Ledger, options: Row, every: Sequence[str], results: list[Row]) -> None:
     """For a campaign whose runs may be meant to fail. Each result has an `item`, and the `exit` code that this one alone would give."""
+    found = findings.grouped(record(ledger, options, every, results))
+    absent = sorted(set(of(options["shard"], every)) - {row["item"] for row in results})
+    findings.write_junit(found, count(len(results), "result"), f"not run: {', '.join(absent)}" * bool(absent), ledger.file.parent)
+
+
+def record(ledger: Ledger, options: Row, every: Sequence[str], results: list[Row]) -> list[Row]:
+    """Returns such results as outcomes, and stores those of a shard for `ordeal merge`."""
     rows = [{"seed": 0, "commit": ledger.commit, "named": row["item"]} | row for row in results]
-    if not has_junit:
-        absent = set(of(options["shard"], every)) - {row["item"] for row in rows}
-        findings.write_junit(rows + [{"seed": 0, "exit": UNKNOWN, "named": "not run"}] * len(absent), "result", ledger.file.parent)
-    if not options["shard"]:
-        return
-    file = ledger.file.with_name(RESULTS)
-    file.write_text("".join(json.dumps(row) + "\n" for row in rows))
-    describe(file, ledger.commit, [f"{key}={value}" for key, value in options.items() if key != "shard"], every)
+    if options["shard"]:
+        (file := ledger.file.with_name(RESULTS)).write_text("".join(json.dumps(row) + "\n" for row in rows))
+        describe(file, ledger.commit, [f"{key}={value}" for key, value in options.items() if key != "shard"], every)
+    return rows

@@ -68,11 +68,11 @@ def main(arguments, terminal) -> int:
                 campaign.jobs = 1  # these schedules depend on timing
                 corpus_real.play(applicable, campaign)
         finally:
-            page = write(rows, folder, began, cap_s)
+            page = write(rows, folder, began, cap_s, campaign.is_cut_short)
     if campaign.is_cut_short:
         terminal.line("the time was up before every bug had been tested")
         return VIOLATION if corpus.outcome(rows) == VIOLATION else UNKNOWN
-    shards.conclude(own, runner.identity_of(arguments), [bug["id"] for bug in every], [{"item": row["id"], "exit": corpus.outcome([row])} for row in rows], has_junit=True)
+    shards.record(own, runner.identity_of(arguments), [bug["id"] for bug in every], [{"item": row["id"], "exit": corpus.outcome([row])} for row in rows])
     if arguments.json:
         for row in rows:
             print(json.dumps(row), flush=True)
@@ -149,11 +149,11 @@ def search(rows: list[dict], cap_s: float, whole: runner.Runner, arguments) -> N
             row |= {"code": corpus.CAUGHT, "caught": True, "named": row["property"], "why": "found by search; it has no scenario"}
 
 
-def write(rows: list[dict], folder: Path, began: float, cap_s: float) -> Path:
+def write(rows: list[dict], folder: Path, began: float, cap_s: float, is_cut_short: bool) -> Path:
     from ordeal.reports import corpus as pages
 
     document = {"schema": 1, "command": f"{paths.COMMAND} corpus", "versions": facts.versions(), "machine": facts.machine(folder),
-                "took_s": round(time.monotonic() - began, 1), "cap_s": cap_s, "bugs": [row | {"again": corpus.again(row)} for row in rows]}
+                "took_s": round(time.monotonic() - began, 1), "cap_s": cap_s, "cut_short": is_cut_short, "bugs": [row | {"again": corpus.again(row)} for row in rows]}
     (folder / "corpus.json").write_text(json.dumps(document, indent=1) + "\n")
     (folder / "junit.xml").write_text(pages.junit(document), encoding="utf-8")
     return pages.render(folder, document, corpus.SCRIPTS)

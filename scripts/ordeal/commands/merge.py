@@ -4,11 +4,10 @@ import argparse
 import json
 from pathlib import Path
 
-from ordeal import paths, runs
-from ordeal.campaign import findings, merge
+from ordeal import runs
+from ordeal.campaign import merge
 from ordeal.cli import Parser
-from ordeal.errors import OUTCOME_WORDS
-from ordeal.terminal import Terminal, count
+from ordeal.terminal import Terminal
 
 
 def parser() -> Parser:
@@ -26,12 +25,7 @@ def parser() -> Parser:
 
 def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
     whole, directories = merge.shards_in(arguments.directories)
-    found = merge.merge(whole, directories, runs.create("merged", arguments.out))
+    found = merge.merge(whole, directories, runs.create("merged", arguments.out), terminal)
     if arguments.json:
         print(json.dumps(found))
-    findings.show(terminal, found["findings"])
-    if found["missing"]:
-        terminal.line(f"{found['missing']:,} of {whole['seeds']:,} seeds or items did not run, first {found['missing_seeds'][0]}")
-    tally = ", ".join(f"{found[word]:,} {word}" for word in OUTCOME_WORDS.values() if found[word]) or "nothing was run"
-    terminal.line(f"{count(found['runs'], 'run')} of {count(len(directories), 'shard')}: {tally} · {paths.shown(Path(found['directory']))}")
     return int(found["exit"])

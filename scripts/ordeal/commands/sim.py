@@ -95,14 +95,9 @@ def main(arguments, terminal) -> int:
     lines, missed = (changes.lines, changes.missed(sweep.search.reached)) if changes else ([], [])
     if changes:
         changes.show(terminal, sweep.search.reached)
-    code = finish(arguments, terminal, rows, sweep.marks, campaign.directory, {"changed_lines": lines, "changed_lines_not_reached": missed} if changes else {})
-    if code == UNKNOWN and 0 < sum(row["exit"] == UNKNOWN for row in rows) <= INCONCLUSIVE_MAX * len(rows):
-        terminal.line(f"no violation was found, and at most {INCONCLUSIVE_MAX:.0%} of the simulations were inconclusive")
-        code = PASS
-    if code == PASS and missed and len(missed) == len(lines):
-        terminal.line("UNKNOWN: no simulation reached any changed line")
-        return UNKNOWN
-    return code
+    more = {"changed_lines": lines, "changed_lines_not_reached": missed} if changes else {}
+    unmet = "UNKNOWN: no simulation reached any changed line" if missed and len(missed) == len(lines) else ""
+    return finish(arguments, terminal, rows, sweep.marks, campaign.directory, more, unmet=unmet, inconclusive_max=INCONCLUSIVE_MAX)
 
 
 def _check(arguments, is_search: bool) -> None:
@@ -128,7 +123,7 @@ def _seeds(arguments, is_search: bool):
     return simulator.seed_range(first, arguments.seeds or (simulator.SEEDS_MAX if is_search else DEFAULT_SEEDS))
 
 
-def finish(arguments, terminal, rows: list[dict], counts: dict, folder: Path, more: dict | None = None) -> int:
+def finish(arguments, terminal, rows: list[dict], counts: dict, folder: Path, more: dict | None = None, **rules) -> int:
     from ordeal.reports import simulation
 
     words = sweeps.arguments_of(arguments)
@@ -143,7 +138,7 @@ def finish(arguments, terminal, rows: list[dict], counts: dict, folder: Path, mo
         terminal.line(f"report: {paths.shown(simulation.render_sweep(folder, document))}")
     marks.show(terminal, counts, arguments.marks)
     pairs.show(terminal, document["features"], arguments.marks)
-    return findings.conclude(rows, "simulation", folder, terminal)["exit"]
+    return findings.conclude(rows, "simulation", folder, terminal, **rules)["exit"]
 
 
 def _typed(arguments, words: list[str]) -> list[str]:

@@ -16,6 +16,8 @@ from ordeal.campaign.jobs import Job, Site
 from ordeal.errors import HARNESS, USAGE, OrdealError
 from ordeal.simulation import simulator
 
+TWICE_IN = 20  # one in so many simulations is repeated, to check that it is deterministic
+
 
 @dataclasses.dataclass(frozen=True)
 class Source:
@@ -34,9 +36,15 @@ class Source:
         named = (name for flag, name in itertools.pairwise(self.options) if flag in ("--plan", "--scenario") and os.path.isfile(name))
         return dataclasses.replace(self, files={name: Path(name).read_bytes() for name in named})
 
+    @property
+    def mutations(self) -> list[str]:
+        return [word for pair in itertools.pairwise(self.options) if pair[0] == "--mutate" for word in pair]
+
+    def sometimes_twice(self, number: int) -> "Source":
+        return dataclasses.replace(self, flags=[*self.flags, *["--twice"] * (number % TWICE_IN == 0)])
+
     def with_scenario(self, text: str, origin: str) -> "Source":
-        mutations = [word for pair in itertools.pairwise(self.options) if pair[0] == "--mutate" for word in pair]
-        return dataclasses.replace(self, options=mutations, seed=None, scenario=text, origin=origin, files={})
+        return dataclasses.replace(self, options=self.mutations, seed=None, scenario=text, origin=origin, files={})
 
     def job(self) -> Job:
         name = hashlib.sha256(self.scenario.encode()).hexdigest()[:16] if self.scenario else self.seed
@@ -84,5 +92,5 @@ class Source:
 
     def shrink(self, given: Path, small: Path, budget_s: float) -> subprocess.CompletedProcess[str]:
         """The exit code is 0 if it has written a scenario that fails in the same way."""
-        words = ["--shrink", str(given), "--out", str(small), "--budget", f"{budget_s:g}s", *self.with_scenario("", "").options]
+        words = ["--shrink", str(given), "--out", str(small), "--budget", f"{budget_s:g}s", *self.mutations]
         return simulator.run([*words, "--json"], 2 * budget_s + self.limit_s)

@@ -14,7 +14,6 @@ from ordeal.simulation.jobs import Source
 
 RARE = 2  # a point is rare while at most this many simulations have reached it
 CANDIDATES_MAX = 2000
-TWICE_IN = 20
 
 
 @dataclasses.dataclass
@@ -80,8 +79,7 @@ class Search:
 
     def _start(self, source: Source) -> Job:
         self._started += 1
-        is_repeated = (self._started if source.seed is None else source.seed) % TWICE_IN == 0
-        job = dataclasses.replace(source, flags=[*source.flags, *["--twice"] * is_repeated]).job()
+        job = source.sometimes_twice(self._started if source.seed is None else source.seed).job()
         self._running[job.key] = source
         return job
 

@@ -64,6 +64,9 @@ class Sweep:
             self._corpus.observe(source, row)
         row["new_marks"] = sorted(name for name, many in row["marks"].items() if many and not self.marks[name])
         self.marks.update(row.pop("marks"))
+        is_first_remote = self._runner.cluster and row["exit"] == VIOLATION and not self._met[findings.name_of(row)]
+        if source and is_first_remote and source.simulate().get("digest") != row.get("digest"):
+            row |= {"exit": HARNESS, "outcome": "harness", "named": "", "sentence": "it gave another digest on the driver"}
         if row["exit"] != PASS:
             self._met[name := findings.name_of(row)] += 1
             run, is_new = Path(row.get("folder", "")), self._met[name] == 1

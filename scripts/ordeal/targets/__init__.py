@@ -1,7 +1,7 @@
 """The brokers that a trial can be held with, by the name that --target takes.
 
-A target is one module or package of this folder that has `TARGET`, a subclass of base.Target; nothing else names it. One of somebody
-else's is such a file anywhere, by its path (`--target mine.py`). Modules are imported only for the options of `run` and `soak`,
+A target is one module or package of this folder that has `TARGET`, a subclass of base.Target; nothing else names it. A user's
+own is such a file anywhere, by its path (`--target mine.py`). Modules are imported only for the options of `run` and `soak`,
 so they must not import anything heavy at the top.
 """
 

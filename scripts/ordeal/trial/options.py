@@ -288,7 +288,7 @@ def _usual_workload(arguments, workload: dict) -> str:
 
 
 def of_command(command: str, out: Path | None = None) -> Spec:
-    """The spec of `./ordeal run ...`; a campaign shows the command to whoever wants that trial alone."""
+    """The spec of `./ordeal run ...`; a campaign shows the command that repeats one trial."""
     parser = argparse.ArgumentParser()
     add_run_options(parser)
     spec = resolve(parser.parse_args(shlex.split(command)[2:]))

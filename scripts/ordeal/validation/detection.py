@@ -16,7 +16,7 @@ def search_for(bug: Source, first: int, budget_s: float, _: Site) -> Row:
     cpu_s, seeds = 0.0, itertools.count(first)
     while cpu_s < budget_s:
         source, began = dataclasses.replace(bug, seed=next(seeds)), time.monotonic()
-        row = source.simulate()
+        row = source.sometimes_twice(result["simulations"] + 1).simulate()
         cpu_s += row["cpu_ms"] / 1000 if row.get("cpu_ms") else time.monotonic() - began
         result["simulations"] += 1
         result["exercised"] += any(row.get("mutations_ran", {}).values())

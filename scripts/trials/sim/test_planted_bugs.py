@@ -8,6 +8,7 @@ import subprocess
 
 import pytest
 
+from ordeal import paths
 from ordeal.terminal import Terminal
 from ordeal.validation import mutant_build
 from ordeal.validation.mutants import Mutant
@@ -55,7 +56,11 @@ PLANTS = {
     "NoProgress: an acknowledgement": plant(
         "coord/group/share/share_states.cpp", "leader_epoch >= state->leader_epoch", "leader_epoch > state->leader_epoch"
     ),
-    "NoProgress: DeleteRecords": plant("replica/partition.cpp", "!assigned(member)", "false"),
+    "NoProgress: DeleteRecords": plant(
+        "replica/partition.cpp",
+        "member == self_ || !(contains(alive, member) || contains(elr_, member) || in_maximal_isr(member))",
+        "false",
+    ),
     "IsrProposal: stays pending": plant("replica/partition_isr.cpp", "pending_.reset();", occurrence=2),
     "DerivedState: a snapshot of": plant("log/producer_state.cpp", "version != kSnapshotVersion", "true"),
     "MonotonicHighWatermark: a follower's": plant("replica/partition.cpp", "known <= high_watermark_", "false"),
@@ -109,6 +114,10 @@ PLANTS = {
     "LockLimit": plant("coord/share/share_partition.h", "end_ - persisted_start_ < config_->max_locks", "true"),
 }
 CHANGES = [dataclasses.replace(change, line=number) for number, changes in enumerate(PLANTS.values()) for change in changes]
+
+
+def test_every_planted_bug_still_applies_to_the_sources():
+    assert [change for change in CHANGES if (paths.ROOT / change.file).read_text().count(change.original) <= change.occurrence] == []
 
 
 @pytest.fixture(scope="module")
