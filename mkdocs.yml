@@ -44,6 +44,7 @@ nav:
       - guides/power-and-disks.md
       - guides/compare.md
       - guides/simulation.md
+      - guides/hunt.md
       - guides/campaigns.md
       - guides/history.md
       - guides/ci.md

@@ -86,7 +86,7 @@ Result<Plan> Parser::parse(const Node& document) {
   if (const auto value = fields.get("workload")) plan.workload = reader_.passthrough(*value, "workload");
   if (const auto value = fields.get("cluster")) plan.cluster = reader_.passthrough(*value, "cluster");
   if (const auto value = fields.get("app")) reader_.passthrough(*value, "app");  // the harness reads it
-  (void)fields.get("situations");  // parse_plan_file() reads it
+  for (const char* key : {"situations", "rounds"}) (void)fields.get(key);  // parse_plan_file() reads them
   if (const auto value = fields.get("loss"))
     plan.loss = static_cast<Loss>(reader_.choice(*value, "loss", {"none", "minority", "any"}));
   if (const auto value = fields.get("min_faults"))

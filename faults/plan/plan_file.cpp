@@ -38,15 +38,17 @@ void check_agreement(Reader& reader, const YAML::Node& root, const Plan& plan) {
   compare("workload", "partitions", "/workload/topics/0/partitions", "workload.topics");
 }
 
-std::vector<std::string> read_situations(Reader& reader, const YAML::Node& root) {
-  const YAML::Node list = root["situations"];
+// Reads `situations` or `rounds`.
+std::vector<std::string> read_names(Reader& reader, const YAML::Node& root, const char* key, const char* example) {
+  const YAML::Node list = root[key];
   std::vector<std::string> names;
+  if (!list.IsDefined()) return names;
   if (!list.IsSequence() || list.size() == 0) {
-    reader.complain(list, "situations", "a list of names is expected, such as [all]");
+    reader.complain(list, key, fmt::format("a list of names is expected, such as [{}]", example));
   } else if (root["steps"].IsDefined() || root["random"].IsDefined()) {
-    reader.complain(list, "situations", "they inject their own faults, so the plan cannot have `steps` or `random`");
+    reader.complain(list, key, "they inject their own faults, so the plan cannot have `steps` or `random`");
   } else {
-    for (const YAML::Node& name : list) names.push_back(reader.text(name, "situations"));
+    for (const YAML::Node& name : list) names.push_back(reader.text(name, key));
   }
   return names;
 }
@@ -80,7 +82,10 @@ Result<PlanFile> parse_plan_file(std::string_view bytes, const std::string& orig
   // Later checks look the position up under the original key.
   if (file.places.contains("guarantees")) file.places.emplace("promises", file.places.at("guarantees"));
   Reader reader(origin);
-  if (root["situations"].IsDefined()) file.situations = read_situations(reader, root);
+  file.situations = read_names(reader, root, "situations", "all");
+  file.rounds = read_names(reader, root, "rounds", "crash");
+  if (!file.rounds.empty() && file.situations.empty())
+    reader.complain(root["rounds"], "rounds", "they need `situations`, such as [replication]");
   file.needs_default_faults = !names_faults(file.plan) && file.situations.empty() && file.plan.min_faults > 0;
   if (root["workload"].IsDefined()) file.plan.workload = read_workload(reader, root["workload"]);
   if (root["cluster"].IsDefined()) file.plan.cluster = read_cluster(reader, root["cluster"]);

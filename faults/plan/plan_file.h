@@ -20,6 +20,7 @@ struct PlanFile {
   nlohmann::json app;                   // the `app` section with every scalar as written; null if there is none
   nlohmann::json app_values;            // the same section with the numbers and booleans that those scalars spell
   std::vector<std::string> situations;  // the harness knows their names, and injects their faults
+  std::vector<std::string> rounds;      // of those faults; the harness chooses them if there are none
   bool needs_default_faults = false;
 };
 

@@ -74,6 +74,7 @@ int read_plan(const std::string& path, const std::string& origin) {
                      {"places", file->places},            {"app", file->app},
                      {"app_values", file->app_values},    {"needs_default_faults", file->needs_default_faults}};
   if (!file->situations.empty()) out["plan"]["situations"] = file->situations;
+  if (!file->rounds.empty()) out["plan"]["rounds"] = file->rounds;
   if (file->plan.time) out["time_s"] = std::chrono::duration<double>(*file->plan.time).count();
   print_json(out);
   return 0;

@@ -349,7 +349,7 @@ Status Parser::settle_plan(const Node& document, plan::Plan& plan, Scenario& sce
   if (is_generated(plan)) return {};
   for (const std::string key : {"workload", "cluster"})
     if (node[key].IsDefined()) reader_.complain(node[key], "plan." + key, "move this section to the top level of the scenario");
-  for (const std::string key : {"app", "situations", "promises", "guarantees"})
+  for (const std::string key : {"app", "situations", "rounds", "promises", "guarantees"})
     if (node[key].IsDefined()) reader_.complain(node[key], "plan." + key, "it is not supported in a scenario");
   if (plan.time.value_or(scenario.time) != scenario.time) reader_.complain(node["time"], "plan.time", "it contradicts the scenario's time");
   if (plan.seed.value_or(scenario.seed) != scenario.seed) reader_.complain(node["seed"], "plan.seed", "it contradicts the scenario's seed");

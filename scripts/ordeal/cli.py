@@ -21,6 +21,7 @@ GROUPS = {
     "most used": {
         "run": "run a fault-injection trial on real processes",
         "broker": "start a disposable broker for your tests",
+        "hunt": "search for defects, minimize them and draft their reports",
         "compare": "find out whether a build, setting or program fails more than another",
         "check": "check a recorded history",
         "doctor": "check whether this machine can run trials",
@@ -34,7 +35,7 @@ GROUPS = {
     },
     "search at scale": {
         "sim": "run deterministic simulations of a cluster",
-        "shrink": "minimize a failing simulation",
+        "shrink": "minimize a failing trial or simulation",
         "soak": "run many trials or simulations, resumably",
         "bisect": "find the first Kafka release or build that changes the verdict",
         "merge": "merge the shards of a campaign",

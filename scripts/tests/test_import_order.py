@@ -25,7 +25,7 @@ LAYERS = (
     "app",
     "trial conform bench",
     "campaign",
-    "simulation compare",
+    "simulation compare hunt",
     "validation dev",
     "commands __init__",
 )

@@ -59,6 +59,7 @@ def test_a_finished_campaign_runs_again_and_that_run_resumes(tmp_path):
         ("corpus --out OUT", 5),
         ("mutate --known --first 1 --out OUT", 3),
         ("soak --trials 3 --time 1s --jobs 2", 3),
+        ("hunt --plan kills --trials 2 --time 1s --out OUT", 2),
         ("replay log-7 --times 2 --out OUT", 2),
         ("truth --target ordeal --only all-min2 --only all-min1 --time 1s", 2),
         ("compare default log.segment.bytes=65536 --trials 1 --time 1s --out OUT", 2),

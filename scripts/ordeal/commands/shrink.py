@@ -11,6 +11,7 @@ from ordeal.arguments import seconds_of
 from ordeal.cli import Parser
 from ordeal.commands import sim
 from ordeal.errors import HARNESS, PASS, USAGE, VIOLATION, OrdealError, usage
+from ordeal.hunt import stored_trial
 from ordeal.simulation import simulator, sweeps
 from ordeal.simulation.jobs import Source
 from ordeal.terminal import seconds
@@ -22,21 +23,31 @@ SIZES = (("faults", "faults"), ("steps", "script steps"), ("nodes", "nodes"), ("
 
 
 def parser() -> Parser:
-    p = Parser("shrink", "Minimize a failing simulation. Faults, operations, clients, brokers and time are removed as long as the same "
-                        "property is violated. The result is written as a scenario file that you can read, store and run again.",
-               "  ./ordeal shrink runs/20260301-120000-sim/seed-4711\n  ./ordeal shrink 4711 --mutate repl.truncate_to_hw --budget 60s --out mine.yaml")
-    p.add_argument("what", help="the directory of a stored simulation, a seed, or a scenario file")
-    p.add_argument("--budget", default="120s", metavar="T", help="the wall-clock time limit (default 120s)")
+    p = Parser("shrink", "Minimize a failing trial or simulation. Faults and time, and in a simulation also clients and brokers, are removed as long as the same "
+                        "property is violated. The result is a plan or scenario that you can read, store and run again. A trial also gets a draft report.",
+               "  ./ordeal shrink latest\n  ./ordeal shrink runs/20260301-120000-sim/seed-4711\n  ./ordeal shrink 4711 --mutate repl.truncate_to_hw --budget 60s --out mine.yaml")
+    p.add_argument("what", help="the directory of a trial or a simulation, a seed, or a scenario file")
+    p.add_argument("--budget", metavar="T", help="the wall-clock time limit (default 120s, or 20m for a trial)")
+    p.add_argument("--finding", metavar="NAME", help="for a trial: the finding to minimize (default: the first, and an unknown one before a known defect)")
     p.add_argument("--out", metavar="FILE", help="the scenario file to write (default: shrunk.yaml next to the input, or in the current directory for a seed)")
+    p.add_argument("--yes", action="store_true", help="for a trial of your own cluster: inject the faults without asking")
     sim.add_world_options(p)
     p.add_argument("--json", action="store_true", help="print the result as JSON")
     return p
 
 
 def main(arguments, terminal) -> int:
-    budget = seconds_of(arguments.budget, "--budget")
+    run = None if arguments.what.isdigit() or Path(arguments.what).is_file() else runs.find(arguments.what)
+    is_trial = run and (run / "plan.yaml").is_file() and not (run / "scenario.yaml").is_file()
+    budget = seconds_of(arguments.budget or ("20m" if is_trial else "120s"), "--budget")
     if budget <= 0:
         raise usage("--budget must be positive")
+    if is_trial:
+        if words := sweeps.arguments_of(arguments):
+            raise usage(f"{words[0]} cannot be used when shrinking a trial", "run a trial with that option, and shrink that one")
+        return stored_trial.shrink(run, Path(arguments.out) if arguments.out else _default_target(run), budget, arguments, terminal)
+    if arguments.finding:
+        raise usage("--finding applies only to a trial on real processes")
     build.ensure(terminal, ("ordeal-sim",))
     with tempfile.TemporaryDirectory(prefix="ordeal-shrink-") as scratch:
         source, mutations, beside = _source(arguments, Path(scratch), terminal)

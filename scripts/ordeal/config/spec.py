@@ -66,6 +66,8 @@ class Spec:
     topic_settings: dict[str, str] = field(default_factory=dict)  # those that --like has copied
     situations: list[str] = field(default_factory=list)  # the situations and areas that the plan names
     accepted_defects: list[str] = field(default_factory=list)
+    rounds: list[str] = field(default_factory=list)  # of the situations' faults, if the plan lists them
+    sought_finding: str = ""  # the workload ends when a situation has shown it
 
     @property
     def all_faults(self) -> list[str]:

@@ -1,8 +1,8 @@
 """The names and descriptions of all situations."""
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Collection, Iterable
 
-from ordeal.situations import faults, probes, rounds
+from ordeal.situations import composed, faults, probes, rounds
 from ordeal.situations.episode import TOPIC_PREFIX, Episode
 from ordeal.situations.episodes import cleanup, idempotence, membership, offsets, readers, share_groups, topics, transactions
 from ordeal.situations.replication import model
@@ -23,6 +23,7 @@ AREAS = {
 }
 DESCRIPTIONS = {name: text for area in AREAS.values() for name, text in area.items()}
 ROUNDS = {name_of(one): str(one.__doc__) for one in rounds.ALL}
+STEPS = {" ".join([verb, *"XY"[: composed.ARITY[verb]]]): str(one.__doc__) for verb, one in composed.VERBS.items()}
 FAULTS = faults.ALL
 PREFIXES = (TOPIC_PREFIX, probes.PREFIX, "probe.")  # of all their topics, groups and transactional ids
 RECREATED = [f"{TOPIC_PREFIX}{name}." for name in AREAS["topics"]]  # the prefixes of topics whose leader epochs begin again
@@ -33,3 +34,14 @@ def select(names: Iterable[str]) -> dict[str, str]:
     """Expands `all` and the names of areas. Replication is always included, because the rounds of faults observe its partitions."""
     wanted = {"replication", *names}
     return {name: text for area, found in AREAS.items() for name, text in found.items() if wanted & {"all", area, name}}
+
+
+def check_round(text: str, brokers: int, verbs: Collection[str]) -> None:
+    """Raises ValueError if the round is malformed, or needs more brokers or other faults than these."""
+    if text in ROUNDS:
+        is_possible = text in map(name_of, rounds.available(brokers, verbs))
+    else:
+        used = {step.verb for step in composed.parse(text, brokers, list(ROUNDS))}
+        is_possible = (brokers > 2 or used <= {"idle", "kill"}) and (faults.MESSAGE in verbs or used.isdisjoint(composed.OF_MESSAGES))
+    if not is_possible:
+        raise ValueError(f"{text!r} needs {'three brokers' if brokers < 3 else 'the message proxy, which this trial cannot use'}")

@@ -50,6 +50,7 @@ class Cluster:
         self.nodes = sorted(brokers)
         self.time_scale = time_scale  # the factor by which this broker's timeouts are longer than those of Ordeal's
         self.absent: frozenset[int] = frozenset()  # down, paused or isolated, so their metadata may be stale
+        self._absences: Counter[int] = Counter()
         self.failures_begun = self.failures_ended = 0
         self.restarts: Counter[int] = Counter()
         self.guest_prefix = ""  # on a cluster that the trial does not control: the prefix of everything that may be changed
@@ -88,11 +89,13 @@ class Cluster:
     @contextlib.contextmanager
     def failing(self, *absent: int) -> Iterator[None]:
         self.failures_begun += 1
-        self.absent |= set(absent)
+        self._absences += Counter(absent)
+        self.absent = frozenset(self._absences)
         try:
             yield
         finally:
-            self.absent -= set(absent)
+            self._absences -= Counter(absent)
+            self.absent = frozenset(self._absences)
             self.failures_ended += 1
 
     def version(self, name: str) -> int:

@@ -7,10 +7,10 @@ import random
 import threading
 import time
 from collections import Counter
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Iterator, Sequence
 
 from ordeal.kafka.primitives import Malformed
-from ordeal.situations import catalog, guest
+from ordeal.situations import catalog, composed, guest
 from ordeal.situations.cluster import Cluster
 from ordeal.situations.episode import ELECTION, QUIET, RESTART, STALL_S, TOPIC_PREFIX, Episode
 from ordeal.situations.faults import MESSAGE, Injector
@@ -27,7 +27,9 @@ TOPICS_MAX = 30  # per situation
 
 
 class Director:
-    def __init__(self, cluster: Cluster, journal: Journal, seed: int):
+    def __init__(self, cluster: Cluster, journal: Journal, seed: int, schedule: Sequence[str] = ()):
+        """The rounds of a schedule run in its order, again and again."""
+        self._schedule = schedule
         self.round = ""
         self.served_share = 1.0  # the trial updates it
         self._cluster, self._journal, self._seed = cluster, journal, seed
@@ -142,7 +144,7 @@ class Director:
             loops += [functools.partial(walk.read, node), *(functools.partial(walk.write, node, acks) for acks in (1, *[-1] * WRITERS))]
         self._faulting += [self._thread(self._repeat, loop) for loop in loops]
         with contextlib.suppress(TimeIsUp):
-            self._run_rounds(Rounds(injector, self._cluster, walk, self._seed, servers), walk)
+            self._run_rounds(composed.ComposedRounds(injector, self._cluster, walk, self._seed, servers), walk)
 
     def _repeat(self, step: Callable[[], float]) -> None:
         delay_s = 0.0
@@ -150,22 +152,31 @@ class Director:
             with contextlib.suppress(NotReached):  # the walk's checks allow for requests with an unknown outcome
                 delay_s = step()
 
-    def _run_rounds(self, rounds: Rounds, walk: Walk) -> None:
+    def _run_rounds(self, rounds: composed.ComposedRounds, walk: Walk) -> None:
+        named = {catalog.name_of(one): one for one in rounds.available}
+        rounds.wait(CALM_START_S / (2 if self._schedule else 1))
+        for name in itertools.cycle(self._schedule) if self._schedule else self._choose_rounds(rounds):
+            self.round = name
+            self._journal.record_round(name)
+            with contextlib.suppress(NotReached):  # a broker did not respond, and the round has healed its faults
+                with walk.moving():
+                    if name in named:
+                        named[name](rounds)
+                    else:
+                        rounds.compose(composed.parse(name, len(self._cluster.nodes)), self._journal.record_step)
+                self.round = "recovery"
+                rounds.recover()
+            rounds.wait(0.5 if self._schedule else 0)
+
+    def _choose_rounds(self, rounds: Rounds) -> Iterator[str]:
         """Takes the round that has run least, and counts it as behind if one of its situations has not been reached."""
         available, chance = rounds.available, random.Random(self._seed)
         runs: Counter[Callable[[Rounds], None]] = Counter()
-        rounds.wait(CALM_START_S)
         while True:
             behind = {one for one, situations in available.items() if not all(self._journal.reached[name] for name in situations)}
             chosen = min(available, key=lambda one: runs[one] - 0.7 * (one in behind) + chance.random())
             runs[chosen] += 1
-            self.round = catalog.name_of(chosen)
-            self._journal.record_round(self.round)
-            with contextlib.suppress(NotReached):  # a broker did not respond, and the round has healed its faults
-                with walk.moving():
-                    chosen(rounds)
-                self.round = "recovery"
-                rounds.recover()
+            yield catalog.name_of(chosen)
             deadline = time.monotonic() + REST_MAX_S * self._cluster.time_scale
             while self.served_share < SERVED_SHARE and time.monotonic() < deadline:
                 rounds.wait(0.2)

@@ -179,7 +179,8 @@ class Episode:
             "Assignments": [{"PartitionIndex": number, "BrokerIds": list(nodes)} for number, nodes in enumerate(assignments)],
             "Configs": [{"Name": name, "Value": str(value)} for name, value in configs.items()],
         }
-        reply = self.call(None, "CreateTopics", {"Topics": [topic], "timeoutMs": 2000 * self.cluster.time_scale}, f"create {self.name}")
+        what = " ".join(["create", self.name, *(f"{name}={value}" for name, value in settings.items())])
+        reply = self.call(None, "CreateTopics", {"Topics": [topic], "timeoutMs": 2000 * self.cluster.time_scale}, what)
         if reply.error != Error.TOPIC_ALREADY_EXISTS:
             reply.ok()
         self.topics_created += 1

@@ -63,6 +63,10 @@ def reached_if(condition: object, otherwise: str) -> None:
         raise NoRace(otherwise)
 
 
+def finding_name(violated: str, situation: str, defect: str) -> str:
+    return defect or f"{violated}.{situation}"
+
+
 def without_markers(run: Path) -> set[str]:
     """Returns the transactional ids for which a coordinator has logged that it skipped a marker."""
     message, found = re.compile(r"while trying to send transaction markers for ([^,\s]+)"), set()
@@ -96,6 +100,7 @@ class Journal:
     def __init__(self, run: Path, catalog: Mapping[str, str], accepted: Collection[str]):
         self.reached: Counter[str] = Counter()
         self.alarm = ""  # the first violation that is not an accepted defect
+        self.findings: set[str] = set()
         self.run, self._accepted = run, accepted
         self._lock = threading.Lock()
         self._append("start", schema=1, situations=catalog)
@@ -107,7 +112,9 @@ class Journal:
     def record_missed(self, situation: str, why: str) -> None:
         self._append("missed", situation=situation, why=why)
 
-    def record_violation(self, situation: str, prefix: str, violation: Violation, since_ns: int, steps: Sequence[str]) -> None:
+    def record_violation(
+        self, situation: str, prefix: str, violation: Violation, since_ns: int, steps: Sequence[str], step_times: Sequence[int] = ()
+    ) -> None:
         """`prefix` is that of the transactional ids that were in use."""
         self.reached[situation] += 1
         if violation.property in OF_SKIPPED_MARKER and any(one.startswith(prefix) for one in without_markers(self.run)):
@@ -117,10 +124,15 @@ class Journal:
         if violation.defect not in self._accepted:
             self.alarm = self.alarm or f"{violation.property}: {violation}"
         fields = {"property": violation.property, "text": str(violation), "defect": violation.defect}
-        self._append("violation", situation=situation, **fields, since=since_ns, steps=list(steps))
+        context = {"prefix": prefix, "step_times": list(step_times), "unix_s": time.time()}
+        self._append("violation", situation=situation, **fields, since=since_ns, steps=list(steps), **context)
+        self.findings.add(finding_name(violation.property, situation, violation.defect))
 
     def record_round(self, name: str) -> None:
         self._append("round", name=name)
+
+    def record_step(self, name: str) -> None:
+        self._append("step", name=name)
 
     def record_end(self) -> None:
         self._append("end")

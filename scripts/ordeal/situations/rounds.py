@@ -4,7 +4,7 @@ import contextlib
 import itertools
 import random
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
 
 from ordeal.config import catalog, plans
 from ordeal.situations.cluster import Cluster
@@ -24,7 +24,7 @@ class Rounds:
         self._injector, self._cluster, self._walk, self._servers = injector, cluster, walk, servers
         self._random = random.Random(seed)
         self._outages = itertools.cycle([verb for verb in (POWER_CUT, POWER_CUT, "proc.kill") if verb in injector.verbs])
-        self.available = OF_PROCESSES if len(cluster.nodes) < 3 else ALL if MESSAGE in injector.verbs else OF_LINKS | OF_PROCESSES
+        self.available = available(len(cluster.nodes), injector.verbs)
         self._victims = itertools.cycle(self._random.sample(cluster.nodes, len(cluster.nodes)))
         self._mixed = plans.parse(catalog.plan_text("mixed").encode(), "mixed").fields["random"]["choose"]
 
@@ -117,11 +117,10 @@ class Rounds:
         """A leader's request to add a replica to the ISR reaches the controller when one of the two is behind, and others may lead."""
         controller = self._cluster.active_controller()
         leader, joiner = self._random.sample(self._peers(controller), 2)
-        held = [messages(api, [leader], self._servers, "hold") for api in ("AlterPartition", "alter_partition")]
         late = self._late("Fetch", self._cluster.nodes, [self._random.choice((leader, joiner))], 900, reply=True)
         with self._cluster.failing(leader), contextlib.ExitStack() as behind, contextlib.ExitStack() as holding:
             with self._absent(joiner, self._isolation(joiner, "control")):
-                holding.enter_context(self._faults(*held))
+                holding.enter_context(self._faults(*self._held_isr_changes(leader)))
             self.wait(0.6)
             behind.enter_context(self._faults(late))
             self.wait(2)
@@ -169,6 +168,14 @@ class Rounds:
         if self._cluster.faults_over.wait(seconds * self._cluster.time_scale**0.5):
             raise TimeIsUp
 
+    def _wait_until(self, holds: Callable[[], bool], limit_s: float) -> None:
+        deadline = time.monotonic() + limit_s * self._cluster.time_scale**0.5
+        while time.monotonic() < deadline and not holds():
+            self.wait(0.1)
+
+    def _held_isr_changes(self, leader: int) -> list[Fault]:
+        return [messages(api, [leader], self._servers, "hold") for api in ("AlterPartition", "alter_partition")]
+
     def _fail_process(self, verb: str, down_s: float) -> None:
         node = next(self._victims)
         with self._slow_replication(slow=node):
@@ -182,9 +189,7 @@ class Rounds:
     def _absent(self, node: int, fault: Fault) -> Iterator[None]:
         """Injects a fault that takes a broker out of the cluster, and waits until it has left the ISRs."""
         with self._cluster.failing(node), self._faults(fault):
-            deadline = time.monotonic() + EVICTION_S * self._cluster.time_scale**0.5
-            while len(self._cluster.nodes) > 2 and time.monotonic() < deadline and not self._walk.has_evicted(node):
-                self.wait(0.1)
+            self._wait_until(lambda: len(self._cluster.nodes) < 3 or self._walk.has_evicted(node), EVICTION_S)
             yield
 
     @contextlib.contextmanager
@@ -252,3 +257,7 @@ OF_MESSAGES: dict[Callable[[Rounds], None], tuple[str, ...]] = {
     Rounds.late_isr_change: (),
 }
 ALL = OF_LINKS | OF_MESSAGES | OF_PROCESSES
+
+
+def available(brokers: int, verbs: Collection[str]) -> dict[Callable[[Rounds], None], tuple[str, ...]]:
+    return OF_PROCESSES if brokers < 3 else ALL if MESSAGE in verbs else OF_LINKS | OF_PROCESSES

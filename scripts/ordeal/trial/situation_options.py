@@ -1,6 +1,7 @@
 """Decides whether a trial has situations, and adds what they need to its specification."""
 
 import argparse
+from collections.abc import Collection
 
 from ordeal import targets
 from ordeal.arguments import setting
@@ -9,7 +10,7 @@ from ordeal.config.catalog import plan_text
 from ordeal.config.settings import DEFAULTS
 from ordeal.config.spec import Spec
 from ordeal.errors import meant, usage
-from ordeal.situations import catalog, faults, guest, settings
+from ordeal.situations import catalog, composed, faults, guest, settings
 from ordeal.situations.outcomes import KNOWN_DEFECTS
 from ordeal.targets.external import ExternalCluster
 from ordeal.trial import known_defects
@@ -34,7 +35,7 @@ def apply(spec: Spec, arguments: argparse.Namespace, plan: plans.Plan) -> None:
         if name not in KNOWN_DEFECTS:
             raise usage(f"--accept: there is no known defect {name!r}{meant(name, KNOWN_DEFECTS)}", HELP)
     given = [*plan.fields.get("cluster", {}).get("config", ()), *dict(map(setting, arguments.settings))]
-    obstacle = _obstacle(spec, given)
+    obstacle = obstacle_of(spec, given)
     if arguments.plan is None and not spec.script and not obstacle and _suits_default(spec):
         plan = plans.parse(plan_text(PLAN).encode(), PLAN)
         spec.plan_name, spec.plan_text, spec.places, spec.min_faults = plan.name, plan.text, plan.places, plan.fields["min_faults"]
@@ -48,8 +49,13 @@ def apply(spec: Spec, arguments: argparse.Namespace, plan: plans.Plan) -> None:
             raise usage(f"{plan.places['situations']}: situations: {name!r} is unknown{meant(name, catalog.NAMES)}", HELP)
     if obstacle:
         raise usage(f"plan {plan.name}: situations are not supported with {obstacle}", "use --plan mixed")
+    spec.rounds = plan.fields.get("rounds", [])
     if not targets.find(spec.target).controlled:
         return _use_default_faults(spec)
+    check_rounds(spec, faults.ALL)
+    verbs = {step.split()[0] for text in spec.rounds for step in text.split(",")}
+    if verbs and verbs <= {*composed.WITHOUT_FAULT, composed.END} and "min_faults" not in plan.places:
+        spec.min_faults = 0
     spec.faults = list(faults.BASIC)  # the trial adds those that its machine supports
     spec.settings |= settings.REQUIRED
     if spec.workload == DEFAULTS["workload"] and arguments.rate is None and "rate" not in plan.fields.get("workload", {}):
@@ -58,8 +64,18 @@ def apply(spec: Spec, arguments: argparse.Namespace, plan: plans.Plan) -> None:
         spec.workload_extra |= PIPELINE
 
 
+def check_rounds(spec: Spec, verbs: Collection[str]) -> None:
+    for number, text in enumerate(spec.rounds):
+        try:
+            catalog.check_round(text, spec.nodes, verbs)
+        except ValueError as error:
+            raise usage(f"{spec.places.get('rounds', spec.plan_name)}: rounds[{number}]: {error}", HELP) from error
+
+
 def _use_default_faults(spec: Spec) -> None:
     """The rounds of faults need control of the brokers, so the target's default plan takes their place."""
+    if spec.rounds:
+        raise usage(f"{spec.places['rounds']}: rounds are not supported with --target {spec.target}", "leave them out")
     if not guest.select(spec.situations):
         raise usage(f"plan {spec.plan_name}: none of its situations is supported with --target {spec.target}", HELP)
     name = targets.find(spec.target).defaults["plan"]
@@ -74,7 +90,7 @@ def _suits_default(spec: Spec) -> bool:
     return is_usual and spec.nodes >= 3 and spec.time_s >= DEFAULT_FROM_S and not spec.max_unavailable_s
 
 
-def _obstacle(spec: Spec, given_settings: list[str]) -> str:
+def obstacle_of(spec: Spec, given_settings: list[str]) -> str:
     target = targets.find(spec.target)
     if not (target.controlled or issubclass(target, ExternalCluster)):
         return f"--target {spec.target}"

@@ -52,7 +52,7 @@ class SituationPhases:
         with contextlib.ExitStack() as resources:
             self._cluster = self._connect(run, resources)
             self._probes = self._start_probes(run)
-            self._director = Director(self._cluster, self.journal, target.spec.seed)
+            self._director = Director(self._cluster, self.journal, target.spec.seed, target.spec.rounds)
             resources.callback(self._director.close)
             self._director.start(self._situations, faults.Injector(monitor.nemesis, target.spec.faults), target.servers())
             self._resources = resources.pop_all()

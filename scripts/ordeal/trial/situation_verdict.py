@@ -31,6 +31,7 @@ PROPERTIES = {
 FIELDS: dict[str, dict[str, type]] = {
     "start": {"schema": int, "situations": dict},
     "round": {"name": str},
+    "step": {"name": str},
     "reached": {"situation": str},
     "missed": {"situation": str, "why": str},
     "violation": {"situation": str, "property": str, "text": str, "defect": str, "since": int, "t": int, "steps": list},
@@ -39,7 +40,7 @@ FIELDS: dict[str, dict[str, type]] = {
 
 
 def apply(verdict: Row, run: Path, accepted: Collection[str], faults: list[Row]) -> None:
-    events = _read(run / FILE)
+    events = read_events(run / FILE)
     if events:
         rows = verdict["situations"] = [_summary(name, text, events) for name, text in events[0]["situations"].items()]
         shown: Counter[tuple[str, str, str]] = Counter()
@@ -60,7 +61,7 @@ def reached_line(verdict: Row) -> str:
     return f"reached {sum(bool(row['reached']) for row in rows)} of {len(rows)} situations"
 
 
-def _read(path: Path) -> list[Row]:
+def read_events(path: Path) -> list[Row]:
     """An interrupted trial may have left no file, or an incomplete last line. Neither has the event `end`."""
     events: list[Row] = []
     for number, line in enumerate(path.read_bytes().splitlines(keepends=True) if path.exists() else [], 1):

@@ -24,7 +24,7 @@ from ordeal.tail import last_lines
 from ordeal.targets.base import STATE, WATCH_FOLDER
 from ordeal.terminal import Terminal, clock, count, seconds
 from ordeal.testbed.nemesis import Pending, Refused
-from ordeal.trial import availability, document, effective, failfast, machines, preflight, verdict
+from ordeal.trial import availability, document, effective, failfast, machines, preflight, situation_options, verdict
 from ordeal.trial.client_hosts import ORDERS, ClientHosts
 from ordeal.trial.situation_phases import SituationPhases, setup_of_rounds, supported_faults
 from ordeal.trial.until_checked import UntilChecked
@@ -124,6 +124,7 @@ class Trial:
         preflight.check_plan(s, self.folder / "plan.yaml", watched=not self.target.traces)
         if s.situations and self.target.controlled:
             s.faults = supported_faults(self.target, self.folder)
+            situation_options.check_rounds(s, s.faults)
         preflight.check_target(s, self.target)
         preflight.prepare_brokers(s, self.target, self.folder)
         if s.upgrade_to:
@@ -232,6 +233,8 @@ class Trial:
             return extended or (now - began < s.time_s and not (goal and goal.reached()))
 
         def alarm() -> str:
+            if self._situations and s.sought_finding in self._situations.journal.findings:
+                return s.sought_finding
             return "" if not check else check.words() if check.alarmed() else self._situations.journal.alarm if self._situations else ""
 
         while has_time(now := time.monotonic()) and not alarm() and not (script and script.done()):

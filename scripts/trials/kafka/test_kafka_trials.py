@@ -98,3 +98,10 @@ def test_the_plans_of_known_findings_fail_for_the_documented_reason(tmp_path, pl
     done = ordeal(tmp_path, "run", "--target", "kafka", "--plan", str(ROOT / f"docs/examples/{plan}.yaml"), timeout_s=900)
     assert done.returncode == 1 and "violated" in [row(verdict(tmp_path), name)["status"] for name in properties], told(done)
     assert any(logged in log.read_text() for log in (tmp_path / "latest").glob("nodes/*/broker.log"))
+
+
+@pytest.mark.long
+def test_a_skipped_leader_epoch_loses_an_acknowledged_write(tmp_path):
+    done = ordeal(tmp_path, "run", "--kafka-version", "4.4.0", "--metadata-nodes", "1", "--scenario", "kafka.skipped_epoch", timeout_s=900)
+    assert row(verdict(tmp_path), "lost-write")["status"] == "violated", told(done)
+    assert any("below high watermark" in log.read_text() for log in (tmp_path / "latest").glob("nodes/*/broker.log"))

@@ -12,6 +12,7 @@ from collections import Counter
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
+from typing import Literal
 
 from ordeal.kafka.error_codes import Error
 from ordeal.situations.clients.logs import FOLLOWER_FETCH, LATEST, Batch, batch_of, complete_batches, keys_of
@@ -51,6 +52,7 @@ class Walk:
     def __init__(self, episode: Episode, journal: Journal):
         self.steady = True  # no leader or replica is moved
         self.has_moved = False  # a round of faults has begun
+        self.random_leaders: Literal["none", "present", "any"] = "present"  # an absent broker may still be in sync
         self._chosen_leaders: tuple[int, ...] = ()
         self._fetches: Tail | None = None
         self._sees_fetches = False
@@ -106,9 +108,10 @@ class Walk:
             except Violation as violation:
                 if not subject.violated:
                     subject.violated, since = True, model.since_ns or time.monotonic_ns()
-                    before = [step for at, step in model.steps if at <= since][-STEPS_SHOWN // 2 :]
-                    after = [step for at, step in model.steps if at > since][: STEPS_SHOWN // 2]
-                    self._journal.record_violation(situation, self._topic, violation, since, before + after)
+                    before = [(at, step) for at, step in model.steps if at <= since][-STEPS_SHOWN // 2 :]
+                    after = [(at, step) for at, step in model.steps if at > since][: STEPS_SHOWN // 2]
+                    steps = dict(before + after)
+                    self._journal.record_violation(situation, self._topic, violation, since, [*steps.values()], [*steps])
 
     def _refresh(self) -> None:
         found = self._cluster.partitions(self._topic)
@@ -135,7 +138,7 @@ class Walk:
         try:
             yield
         finally:
-            self.steady, self._chosen_leaders = True, ()
+            self.steady, self._chosen_leaders, self.random_leaders = True, (), "present"
 
     def choose_leaders(self, *nodes: int) -> None:
         """Until the round ends, these nodes share the partitions that are never reassigned. Without nodes, elections are random."""
@@ -143,12 +146,13 @@ class Walk:
 
     def elect(self) -> float:
         self._refresh()
-        if self.steady or not self._cluster.elects:
+        if self.steady or self.random_leaders == "none" or not self._cluster.elects:
             return 2 * TICK_S
         leaders, replicas, now = {}, {}, time.monotonic()
+        excluded = () if self.random_leaders == "any" else self._cluster.absent
         for subject in self.subjects:
             model, roles = subject.model, subject.model.roles
-            followers = [node for node in roles.isr if node != roles.leader and node not in self._cluster.absent]
+            followers = [node for node in roles.isr if node != roles.leader and node not in excluded]
             joiners = [node for node in followers if now - model.joined.get(node, 0) < 4 * TICK_S]
             rate = 0.25 if joiners or now - subject.elected_at < 5 * TICK_S else subject.election_rate  # elections come in bursts
             if (chosen := self._chosen_leaders) and not subject.reassigned:

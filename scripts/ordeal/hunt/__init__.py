@@ -1,0 +1,1 @@
+"""Searches real processes for defects, minimizes them and drafts their reports (docs/guides/hunt.md)."""

@@ -1,0 +1,77 @@
+"""Selects the messages and the lines of the brokers' logs that belong to one violation."""
+
+import json
+import re
+import time
+from collections import deque
+from collections.abc import Iterator
+from pathlib import Path
+from typing import NamedTuple
+
+from ordeal.campaign.documents import Row
+from ordeal.hunt import symptoms
+from ordeal.situations.replication import wire
+
+CLIENT = "client"
+MESSAGES_MAX, LINES_MAX, LINE_LENGTH = 60, 12, 400
+BEFORE_NS = 6 * 10**9
+PARTITION = re.compile(r"([A-Za-z_][\w.-]*)/(\d+)")
+EXCHANGE = re.compile(r"(.*): (?:accepted by (n\d+)|(n\d+) returned (\w+))")
+RESPONSE = re.compile(r"(n\d+) ((?:acknowledged|appended) .*)")
+NOTABLE = re.compile(r" (WARN|ERROR|FATAL|warn|error) ")
+CHANGE = re.compile(r"[Tt]runcat|starts at|ISR|partition\.")
+
+
+class Message(NamedTuple):
+    text: str
+    sender: str = ""  # a note has neither end
+    receiver: str = ""
+
+
+def messages(run: Path, symptom: Row) -> list[Message]:
+    if not (times := symptom.get("step_times")):
+        return [message for step in symptom["steps"] for message in _of_step(step)][-MESSAGES_MAX:]
+    timed = [(at, message) for at, step in zip(times, symptom["steps"]) for message in _of_step(step)]
+    timed += [(event["t"], Message(f"step: {event['name']}")) for event in symptoms.events_of(run) if event["event"] == "step"]
+    if named := PARTITION.search(symptom["text"]):
+        timed += _fetches(run / wire.FILE, int(named[2]))
+    before = [message for at, message in sorted(timed) if symptom["since"] - BEFORE_NS < at <= symptom["since"]][-MESSAGES_MAX * 2 // 3 :]
+    return (before + [message for at, message in sorted(timed) if symptom["since"] < at <= symptom["t"]])[:MESSAGES_MAX]
+
+
+def _of_step(step: str) -> list[Message]:
+    if match := EXCHANGE.fullmatch(step):
+        node = match[2] or match[3]
+        return [Message(match[1], CLIENT, node), Message(match[4] or "success", node, CLIENT)]
+    return [Message(match[2], match[1], CLIENT) if (match := RESPONSE.fullmatch(step)) else Message(step)]
+
+
+def _fetches(file: Path, partition: int) -> Iterator[tuple[int, Message]]:
+    """Leaves out a message that repeats the previous one of its kind on its link."""
+    latest: dict[tuple[str, str, str], Message] = {}
+    for row in map(json.loads, file.read_bytes().split(b"\n")[:-1] if file.is_file() else ()):
+        if row.get("partition") == partition:
+            if row["event"] == "fetch":
+                message = Message(f"Fetch from offset {row['offset']} in epoch {row['epoch']}", row["follower"], row["leader"])
+            else:
+                message = Message(f"high watermark {row['high_watermark']}", row["leader"], row["follower"])
+            if latest.get(link := (row["event"], row["follower"], row["leader"])) != message:
+                latest[link] = message
+                yield row["t"], message
+
+
+def log_lines(run: Path, symptom: Row) -> list[str]:
+    """Returns each broker's last lines up to the violation that name its partition or episode, or else its last warnings."""
+    named, prefix = PARTITION.search(symptom["text"]), re.escape(symptom.get("prefix", "").rstrip(".-"))
+    subject = rf"\b{re.escape(named[1])}(-| partition=){named[2]}\b" if named else rf"{prefix}\b" if prefix else NOTABLE.pattern
+    last_s, found = symptom.get("unix_s", time.time()) + 1, set[tuple[str, str]]()
+    last = {is_utc: time.strftime("%Y-%m-%dT%H:%M:%S", (time.gmtime if is_utc else time.localtime)(last_s)) for is_utc in (False, True)}
+    for path in run.glob("nodes/*/broker.log"):
+        notable, others = deque[str](maxlen=LINES_MAX // 3), deque[str](maxlen=LINES_MAX * 2 // 3)
+        with path.open(errors="replace") as log:
+            for line in filter(re.compile(subject).search, log):
+                is_relevant = NOTABLE.search(line) or not symptom.get("step_times") or CHANGE.search(line)
+                if is_relevant and line[:19] <= last[line[23:24] == "Z"] and re.search(subject, line[:LINE_LENGTH]):
+                    (notable if NOTABLE.search(line) else others).append(line.strip()[:LINE_LENGTH])
+        found |= {(line, path.parent.name) for line in (*notable, *others)}
+    return [f"n{node} {line}" for line, node in sorted(found)]

@@ -1,0 +1,54 @@
+"""The trials of a hunt as jobs. Their outcomes name their findings."""
+
+import dataclasses
+import functools
+from collections.abc import Callable
+from pathlib import Path
+
+from ordeal import runs, targets
+from ordeal.campaign.documents import Row
+from ordeal.campaign.jobs import Job, Site, trial_job
+from ordeal.config.spec import Spec
+from ordeal.errors import OrdealError
+from ordeal.hunt import symptoms
+from ordeal.terminal import Terminal
+from ordeal.trial.trial import Trial
+
+
+class _OnlyProgress(Terminal):
+    def __init__(self, terminal: Terminal):
+        super().__init__()
+        self._terminal = terminal
+
+    def line(self, text: str = "") -> None:
+        """The hunt prints one line per trial instead."""
+
+    def live(self, label: str, text: str, below: str = "") -> None:
+        self._terminal.live(label, text)
+
+
+def job_of(key: str, spec: Spec) -> Job:
+    """On a user's cluster, the trial shows everything that it does."""
+    job = trial_job(key, spec, _measure)
+    return dataclasses.replace(job, work=functools.partial(_quietly, job.work)) if targets.find(spec.target).controlled else job
+
+
+def _quietly(work: Callable[[Site], Row], site: Site) -> Row:
+    return work(dataclasses.replace(site, terminal=_OnlyProgress(site.terminal)))
+
+
+def _measure(trial: Trial) -> Row:
+    found = {name: {key: one[key] for key in ("text", "defect", "situation")} for name, one in symptoms.of(trial.folder).items()}
+    left = [*trial.target.unrestored, *(found[name]["text"] for name in found if name == "no-recovery" and not trial.target.controlled)]
+    return {"findings": found, "unrestored": left} | symptoms.coverage(trial.folder)
+
+
+def discard(row: Row) -> None:
+    if (folder := row.pop("folder", None)) and Path(folder).is_dir():
+        runs.discard(Path(folder))
+
+
+def check_restored(row: Row) -> None:
+    """Further faults could harm a user's cluster that has not recovered."""
+    if row.get("unrestored") and "reused" not in row:
+        raise OrdealError(f"no further trial was started: {row['unrestored'][0]}", "restore the cluster, and then resume")

@@ -1,0 +1,111 @@
+"""Generates the trials of a hunt. Each uses a random part of the situations, steps and settings, so that none always masks another."""
+
+import contextlib
+import copy
+import random
+from collections.abc import Collection, Mapping
+from pathlib import Path
+
+from ordeal import targets
+from ordeal.config.spec import Spec
+from ordeal.hunt.case import Case
+from ordeal.situations import catalog, composed, faults, rounds
+from ordeal.situations.composed import Step
+from ordeal.targets.kafka import KafkaBroker
+from ordeal.targets.kafka.kafka_releases import KRAFT
+from ordeal.terminal import Terminal
+from ordeal.trial.situation_phases import supported_faults
+
+TIME_S, ROUNDS, COMPOSED_SHARE = 180, 60, 0.75
+STEPS_MAX = 16  # of a round, after which its faults only end
+WORKLOAD = {"name": "log", "rate": 50, "producers": 2, "consumers": 1}  # it leaves the CPUs to the situations
+FAVORED_AREAS = ("transactions", "offsets", "membership", "share-groups")
+FAULT_WEIGHTS = {
+    "hold-records": 5,
+    "hold-fetches": 5,
+    "hold-metadata": 5,
+    "hold-markers": 1,
+    "hold-isr-changes": 1,
+    "fence": 1,
+    "kill": 0.3,
+}
+WITHOUT_METADATA = ("hold-metadata", *composed.OF_BROKERS)
+# No value weakens a guarantee.
+SETTINGS = {
+    "max.incremental.fetch.session.cache.slots": ("0", "8"),
+    "num.replica.fetchers": ("2", "3"),
+    "replica.high.watermark.checkpoint.interval.ms": ("200", "3600000"),
+    "group.coordinator.append.linger.ms": ("0", "50"),
+    "share.coordinator.append.linger.ms": ("0", "50"),
+    "share.coordinator.snapshot.update.records.per.snapshot": ("2",),
+    "offsets.commit.timeout.ms": ("700",),
+    "offsets.load.buffer.size": ("256",),
+    "offsets.topic.compression.codec": ("1",),
+    "transaction.state.log.load.buffer.size": ("256",),
+    "metadata.log.max.record.bytes.between.snapshots": ("20000",),
+}
+
+
+class Schedules:
+    def __init__(self, spec: Spec, arguments: list[str], time_s: float, directory: Path, terminal: Terminal):
+        self._arguments, self._time_s, self._brokers = arguments, time_s, spec.nodes
+        with contextlib.closing(targets.find(spec.target)(copy.deepcopy(spec))) as target:
+            target.make_ready(terminal)
+            verbs = supported_faults(target, directory)
+        self._named = sorted(map(catalog.name_of, rounds.available(spec.nodes, verbs)))
+        self._faults = {verb: weight for verb, weight in FAULT_WEIGHTS.items() if faults.MESSAGE in verbs or verb in composed.OF_BROKERS}
+        kafka = target if isinstance(target, KafkaBroker) else None
+        known = kafka.oldest.names() if kafka else SETTINGS if spec.target == targets.DEFAULT else ()
+        self._settings = [key for key in SETTINGS if key in known and key not in spec.settings]
+        self._may_add_controller = bool(kafka and kafka.mode == KRAFT and "metadata_nodes" not in spec.target_options)
+        self._has_metadata_nodes = bool(target.metadata_nodes())
+        self._elects = not kafka or kafka.oldest.release.since("2.4")
+        self._faults |= {} if self._elects else {"fence": 8}  # only a failure can then move a leader
+
+    def generate(self, seed: int, is_first: bool, exhausted: Collection[str]) -> Case:
+        """The first trial has every situation. Those that have shown a finding are `exhausted`, and run less often."""
+        chance = random.Random(seed)
+        areas = [area for area in catalog.AREAS if is_first or chance.random() < (0.5 if area in FAVORED_AREAS else 0.25)]
+        names = [name for area in areas if area != "replication" for name in catalog.AREAS[area]]
+        names = ["all"] if is_first else [name for name in names if name not in exhausted or chance.random() < 0.2]
+        are_defaults_needed = "probes" in areas
+        varied = {key: chance.choice(SETTINGS[key]) for key in self._settings if not are_defaults_needed and chance.random() < 0.3}
+        controller = ["--metadata-nodes", "1"] * (self._may_add_controller and (is_first or chance.random() < 0.7))
+        absent_max = 2 if controller or self._has_metadata_nodes else 1  # the quorum must remain available
+        schedule = [
+            compose(chance, self._brokers, self._faults, absent_max, self._elects)
+            if self._brokers > 2 and chance.random() < COMPOSED_SHARE
+            else chance.choice(self._named)
+            for _ in range(ROUNDS)
+        ]
+        document = {"cluster": {"config": varied}, "workload": WORKLOAD, "situations": names or ["replication"], "rounds": schedule}
+        return Case([*self._arguments, *controller], document).lasting(self._time_s)
+
+
+def compose(chance: random.Random, brokers: int, weights: Mapping[str, float], absent_max: int, elects: bool) -> str:
+    """Faults gather around one leader. Leadership then moves away and often back, and the faults end in a random order."""
+    leader, *others = chance.sample(range(1, brokers + 1), brokers)
+    elect, active = chance.choice(("elect", "elect", "elect", "elect-coordinator")), list[Step]()
+    steps = [Step(elect, (leader,)), *[Step("shuffle")] * (chance.random() < 0.5)] * elects
+
+    def add_fault() -> None:
+        [verb] = chance.choices(list(weights), list(weights.values()))
+        node = leader if chance.random() < (0.4 if verb in composed.OF_BROKERS else 0.75) else chance.choice(others)
+        peer = chance.choice([other for other in (leader, *others) if other != node])
+        step = Step(verb, (peer, node) if verb == "hold-fetches" else (node, peer)[: composed.ARITY[verb]])
+        absent = [one.nodes for one in active if one.verb in WITHOUT_METADATA]
+        if step not in active and (verb not in WITHOUT_METADATA or (len(absent) < absent_max and step.nodes not in absent)):
+            steps.append(step)
+            active.append(step)
+
+    for _ in range(chance.randint(3, 5)):
+        add_fault()
+    route = [*chance.sample(others, chance.randint(1, 2)), *[leader] * (chance.random() < 0.75)]
+    steps += [Step(elect, (node,)) for node in route] * elects
+    while active:
+        if chance.random() < 0.25 and len(steps) < STEPS_MAX:
+            add_fault()
+        steps.append(active.pop(chance.randrange(len(active)))._replace(ends=True))
+        steps += [Step("idle")] * (chance.random() < 0.3)
+        steps += [Step(elect, (chance.choice(others),))] * (elects and chance.random() < 0.2)
+    return ", ".join(map(str, steps))

@@ -1,0 +1,148 @@
+"""Repeats a finding on fresh clusters, minimizes it, and measures how often the result fails.
+
+Every decision follows from the outcomes in the ledger, so an interrupted run takes the same path again without repeating a trial.
+"""
+
+import contextlib
+import dataclasses
+from collections.abc import Sequence
+from pathlib import Path
+
+from ordeal import runs
+from ordeal.campaign.documents import Row
+from ordeal.campaign.runner import Runner
+from ordeal.errors import HARNESS, OUTCOME_WORDS, USAGE, OrdealError
+from ordeal.hunt import case, jobs, reductions, symptoms
+from ordeal.hunt.case import Case
+from ordeal.terminal import count, seconds
+
+TRIALS, RELIABLE = 5, 4
+ATTEMPTS_OF_WHOLE = 2
+FIRST_NEW_SEED = 100  # the rate is measured with other seeds than those that selected the case
+
+
+class _TimeIsUp(Exception):
+    pass
+
+
+@dataclasses.dataclass
+class Result:
+    name: str
+    run: Path  # a trial that shows the finding: that of the case, or else the original one
+    case: Case | None = None  # only if it has shown the finding on a fresh cluster
+    status: str = "not minimized"
+    failed: int = 0
+    trials: int = 0
+    also: list[str] = dataclasses.field(default_factory=list)  # the findings of most of the failing trials
+    control: str = ""
+
+    def summary(self) -> str:
+        size = f"{count(reductions.size_of(self.case), 'step')}" if self.case else ""
+        return ", ".join(filter(None, [self.status, size, f"failed {self.failed} of {self.trials} new trials" * bool(self.trials)]))
+
+
+class Shrinker:
+    def __init__(self, runner: Runner, run: Path, name: str, seed: int, reduce_s: float, consent: Sequence[str]):
+        self.result = Result(name, run, status="unfinished")
+        self._runner, self._origin, self._name, self._seed, self._consent = runner, run, name, seed, consent
+        self._reduce_s, self._attempts = reduce_s, 1
+        self._rows: dict[str, Row] = {}
+
+    @property
+    def spent_s(self) -> float:
+        return sum(row["took_s"] for row in self._rows.values())
+
+    def rows_of_target(self) -> list[Row]:
+        """They may have further findings."""
+        return [row for row in self._rows.values() if not row["is_control"]]
+
+    def run(self) -> None:
+        with contextlib.suppress(_TimeIsUp):
+            if not (confirmed := self._confirm()):
+                self.result.status = f"not reproduced in {count(len(self._rows), 'trial')}"
+                return
+            self._reduce_s += self.spent_s
+            small = reductions.reduce(confirmed, lambda one: self.spent_s < self._reduce_s and self._fails(one, self._attempts))
+            status = "minimized" if self.spent_s < self._reduce_s else "partly minimized"
+            surer = small.lasting(3 * reductions.time_of(small)) if small.get("rounds") else confirmed
+            if not self._measure(small, may_give_up=surer != small):
+                self._measure(surer, may_give_up=False)
+                status = status if small.get("rounds") else "reproduced, but a smaller case was unreliable"
+            self.result.status = status
+            self._run_control()
+
+    def _confirm(self) -> Case | None:
+        symptom = symptoms.of(self._origin)[self._name]
+        whole = case.of_trial(self._origin, bool(symptom["situation"]))
+        *smaller, whole = reductions.guesses(whole, symptom, symptoms.events_of(self._origin))
+        if found := next((one for one in smaller if self._fails(one, 1)), None):
+            return found
+        for self._attempts in range(1, ATTEMPTS_OF_WHOLE + 1):  # a candidate gets as many attempts as this took
+            if self._shows(whole, self._attempts - 1):
+                return whole
+        if all(row["exit"] == HARNESS for row in self._rows.values()):
+            raise OrdealError(f"no trial could repeat {self._name}: {next(iter(self._rows.values())).get('error')}")
+        return None
+
+    def _fails(self, candidate: Case, attempts: int) -> bool:
+        try:
+            candidate.spec(self._runner.directory, self._seed)
+        except OrdealError as error:
+            if error.code != USAGE:
+                raise
+            return False  # a remaining step refers to one that was removed
+        return any(self._shows(candidate, attempt) for attempt in range(attempts))
+
+    def _shows(self, candidate: Case, attempt: int) -> bool:
+        if shown := self._name in (row := self._trial(candidate, attempt)).get("findings", ()):
+            self.result.case, self.result.run = candidate, self._runner.directory / Path(row["folder"]).name
+        return shown
+
+    def _measure(self, candidate: Case, may_give_up: bool) -> bool:
+        """Returns false if it gave up, because the case cannot be reliable."""
+        result, others = self.result, list[str]()
+        result.case, result.failed, result.trials = candidate, 0, 0
+        for attempt in range(FIRST_NEW_SEED, FIRST_NEW_SEED + TRIALS):
+            if self._shows(candidate, attempt):
+                result.failed += 1
+                others += self._trial(candidate, attempt)["findings"]
+            result.trials += 1
+            if may_give_up and result.trials - result.failed > TRIALS - RELIABLE:
+                return False
+        result.also = sorted({name for name in others if name != self._name and others.count(name) > TRIALS / 2})
+        return True
+
+    def _run_control(self) -> None:
+        if self.result.case and (control := self.result.case.as_control()):
+            try:
+                row = self._trial(control, 0, is_control=True)
+            except OrdealError as error:
+                if error.code != USAGE:
+                    raise
+                self.result.control = f"not run: {error.message}"
+            else:
+                self.result.control = ": ".join(filter(None, [OUTCOME_WORDS[row["exit"]], row.get("sentence") or row.get("error")]))
+
+    def _trial(self, candidate: Case, attempt: int, is_control: bool = False) -> Row:
+        def refine(row: Row) -> None:
+            row.update(states=[], is_control=is_control)
+            if row.get("findings"):
+                runs.drop_node_data(Path(row["folder"]))
+            elif row["exit"] != HARNESS and not is_control:
+                jobs.discard(row)
+            outcome = ", ".join(row.get("findings", ())) or row.get("error") or "no finding"
+            label = "control" if is_control else "measure" if attempt >= FIRST_NEW_SEED else "shrink"
+            self._runner.terminal.phase(label, f"{count(reductions.size_of(candidate), 'step')} · {seconds(row['took_s'])} · {outcome}")
+
+        if (key := f"{self._name}-{candidate.digest}-{attempt}") not in self._rows:
+            consent = () if is_control else self._consent
+            spec = dataclasses.replace(candidate, arguments=[*candidate.arguments, *consent]).spec(
+                self._runner.directory, self._seed + attempt
+            )
+            spec.sought_finding = self._name
+            for row in self._runner.run([jobs.job_of(key, spec)], trials=True, refine=refine):
+                self._rows[key] = row
+                jobs.check_restored(row)
+        if key not in self._rows:
+            raise _TimeIsUp
+        return self._rows[key]

@@ -1,0 +1,47 @@
+"""`ordeal shrink RUN` for a trial on real processes."""
+
+import argparse
+import json
+from pathlib import Path
+
+from ordeal import paths, runs
+from ordeal.campaign import documents, ledger
+from ordeal.campaign.runner import Runner
+from ordeal.errors import PASS, UNKNOWN, VIOLATION, meant, usage
+from ordeal.hunt import case, drafts, symptoms
+from ordeal.hunt.shrinking import Shrinker
+from ordeal.reports.files import unlinked
+from ordeal.terminal import Terminal
+from ordeal.toolchain import build
+
+
+def shrink(run: Path, out: Path, budget_s: float, arguments: argparse.Namespace, terminal: Terminal) -> int:
+    """As for a simulation, the exit code is 0 if a failing case was written, and 1 if the failure did not recur."""
+    if not (found := symptoms.of(run)):
+        raise usage(f"{paths.shown(run)} has no violation, so there is nothing to shrink")
+    if (name := arguments.finding or min(found, key=lambda one: bool(found[one]["defect"]))) not in found:
+        raise usage(f"--finding: this trial has no {name!r}{meant(name, found)}", f"one of: {', '.join(found)}")
+    if out.is_dir() or not out.parent.is_dir() or (out.resolve().parent == run.resolve() and out.name in runs.RESULTS):
+        raise usage(f"--out {out} cannot be written", "name a new file in an existing directory")
+    build.ensure(terminal)
+    whole = case.of_trial(run, bool(found[name]["situation"]))
+    fingerprint = ledger.fingerprint([name, whole.arguments, whole.document], build.TRIAL_TARGETS)
+    places = runs.alternatives(run / f"shrink-{fingerprint[:6]}")
+    own = ledger.OwnLedger(
+        "shrink", str(next(one for one in places if not one.exists() or (one / ledger.UNFINISHED).exists())), fingerprint
+    )
+    runner = Runner(own, argparse.Namespace(jobs=1, max_time=budget_s, cluster=None), terminal)
+    seed = documents.document(run / "trial.json", seed=int)["seed"]
+    (shrinker := Shrinker(runner, run, name, seed, budget_s / 2, ["--yes"] * arguments.yes)).run()
+    is_unfinished, result = own.close(is_finished=not runner.is_cut_short), shrinker.result
+    page = drafts.write(result, runner.directory)
+    terminal.lines([f"{name}: {result.summary()}", *[f"on Ordeal's broker: {result.control}"] * bool(result.control)])
+    terminal.lines([f"report: {paths.shown(page)}", *["to continue, repeat the command"] * is_unfinished])
+    document: documents.Row = drafts.summary(result) | {"exit": UNKNOWN if is_unfinished else VIOLATION, "report": str(page)}
+    if result.case:
+        (out if arguments.out else unlinked(out)).write_text(drafts.case_text(result), encoding="utf-8")
+        document |= {"exit": PASS, "scenario": str(out), "again": result.case.command(out)}
+        terminal.line(f"  next: {document['again']}")
+    if arguments.json:
+        print(json.dumps(document))
+    return document["exit"]

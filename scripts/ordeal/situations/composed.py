@@ -1,0 +1,138 @@
+"""Rounds that a plan composes of single steps, such as `hold-metadata n1, elect n2, end hold-metadata n1`."""
+
+import contextlib
+import inspect
+import re
+from collections.abc import Callable, Iterator, Sequence
+from typing import Any, NamedTuple
+
+from ordeal.errors import meant
+from ordeal.situations.cluster import Partition
+from ordeal.situations.faults import messages, of_processes
+from ordeal.situations.rounds import Rounds
+
+Lasting = contextlib.AbstractContextManager[None]
+END = "end"
+STEP_S, ELECTION_S = 0.3, 1
+INTERNAL_TOPICS = ("__consumer_offsets", "__transaction_state", "__share_group_state")
+
+
+class Step(NamedTuple):
+    verb: str
+    nodes: tuple[int, ...] = ()
+    ends: bool = False
+
+    def __str__(self) -> str:
+        return " ".join([*[END] * self.ends, self.verb, *(f"n{node}" for node in self.nodes)])
+
+    def describe(self) -> str:
+        text = str(VERBS[self.verb].__doc__)
+        text = re.sub(r"\b[XY]\b", lambda name: f"n{self.nodes['XY'.index(name[0])]}", text)
+        return f"This ends: {text}" if self.ends else text
+
+
+class ComposedRounds(Rounds):
+    def compose(self, steps: Sequence[Step], on_step: Callable[[str], None]) -> None:
+        """Steps that are still in effect end in reverse order."""
+        active: dict[Step, contextlib.ExitStack] = {}
+        self._walk.random_leaders = "none"
+        with self._cluster.failing(), contextlib.ExitStack() as remaining:
+            for step in steps:
+                on_step(str(step))
+                if step.ends:
+                    active.pop(step._replace(ends=False)).close()
+                elif lasting := VERBS[step.verb](self, *step.nodes):
+                    active[step] = remaining.enter_context(contextlib.ExitStack())
+                    active[step].enter_context(lasting)
+                self.wait(STEP_S)
+
+    def idle(self) -> None:
+        """Nothing changes for the time of three steps."""
+        self.wait(2 * STEP_S)
+
+    def elect(self, node: int) -> None:
+        """X is elected in each partition of the situations in which it is in sync."""
+        in_use = set().union(*self._cluster.in_use.copy().values())
+        self._elect(node, [*(subject.model.at for subject in self._walk.subjects), *in_use])
+
+    def elect_coordinator(self, node: int) -> None:
+        """X is elected in each partition of the internal topics in which it is in sync."""
+        self._elect(node, [Partition(topic, number) for topic in INTERNAL_TOPICS for number in self._cluster.partitions(topic)])
+
+    def _elect(self, node: int, partitions: list[Partition]) -> None:
+        cluster = self._cluster
+        if cluster.elects and (due := [at for at in partitions if node in (roles := cluster.roles(at)).isr and node != roles.leader]):
+            cluster.elect(dict.fromkeys(due, node))
+            self._wait_until(lambda: cluster.roles(due[0]).leader == node, ELECTION_S)
+
+    @contextlib.contextmanager
+    def shuffle(self) -> Iterator[None]:
+        """Random in-sync replicas are elected, and some partitions are reassigned."""
+        self._walk.random_leaders = "any"
+        yield
+        self._walk.random_leaders = "none"
+
+    def hold_records(self, leader: int, follower: int) -> Lasting:
+        """The fetch responses of the leader X do not reach the follower Y."""
+        return self._faults(messages("Fetch", [leader], [follower], "hold", reply=True))
+
+    def hold_fetches(self, follower: int, leader: int) -> Lasting:
+        """The fetch requests of the follower X do not reach the leader Y."""
+        return self._faults(messages("Fetch", [follower], [leader], "hold"))
+
+    def hold_markers(self, node: int) -> Lasting:
+        """The transaction markers of other brokers do not reach X."""
+        return self._faults(messages("WriteTxnMarkers", self._peers(node), [node], "hold"))
+
+    def hold_isr_changes(self, node: int) -> Lasting:
+        """The requests of X to change an ISR do not reach the controller."""
+        return self._faults(*self._held_isr_changes(node))
+
+    @contextlib.contextmanager
+    def hold_metadata(self, node: int) -> Iterator[None]:
+        """The controller's updates do not reach X, although its heartbeats continue."""
+        senders = {self._cluster.active_controller()} - {node}
+        held = [messages(api, senders, [node], "hold") for api in ("raft_append", "LeaderAndIsr")]
+        if self._cluster.has_metadata_log:
+            held.append(messages("Fetch", senders, [node], "hold", reply=True) | {"only_replication": False})
+        with self._cluster.failing(node), self._faults(*held * len(senders)):
+            yield
+
+    def fence(self, node: int) -> Lasting:
+        """X loses the controller or ZooKeeper, and leaves the ISRs."""
+        return self._absent(node, self._isolation(node, "control"))
+
+    @contextlib.contextmanager
+    def kill(self, node: int) -> Iterator[None]:
+        """X is killed, and stays down."""
+        with self._absent(node, of_processes("proc.kill", f"n{node}")):
+            yield
+        self._cluster.restarts[node] += 1
+
+
+INSTANT = ("idle", "elect", "elect-coordinator")
+WITHOUT_FAULT = (*INSTANT, "shuffle")
+OF_MESSAGES = ("hold-records", "hold-fetches", "hold-markers", "hold-isr-changes", "hold-metadata")
+OF_BROKERS = ("fence", "kill")
+VERBS: dict[str, Callable[..., Any]] = {
+    verb: getattr(ComposedRounds, verb.replace("-", "_")) for verb in (*WITHOUT_FAULT, *OF_MESSAGES, *OF_BROKERS)
+}
+ARITY = {verb: len(inspect.signature(method).parameters) - 1 for verb, method in VERBS.items()}
+
+
+def parse(text: str, brokers: int, other_names: Sequence[str] = ()) -> list[Step]:
+    """Raises ValueError with the step and the cause."""
+    steps, active = [], set[Step]()
+    for part in map(str.strip, text.split(",")):
+        ends = part.split()[:1] == [END]
+        verb, *names = part.split()[ends:] or [""]
+        if verb not in VERBS:
+            raise ValueError(f"{verb!r} is not a step{meant(verb, [*VERBS, *(name for name in other_names if name != verb)])}")
+        if not len(names) == len(set(names) & {f"n{node + 1}" for node in range(brokers)}) == ARITY[verb]:
+            raise ValueError(f"{part!r}: {verb} takes {('no broker', 'one broker', 'two brokers')[ARITY[verb]]} of n1 to n{brokers}")
+        step = Step(verb, tuple(int(name[1:]) for name in names))
+        if ends != (step in active):
+            raise ValueError(f"{part!r}: that step is {'not' if ends else 'already'} in effect")
+        active ^= set() if verb in INSTANT else {step}
+        steps.append(step._replace(ends=ends))
+    return steps

@@ -1,0 +1,124 @@
+"""Generated schedules, their reduction, and the drafts of findings."""
+
+import json
+import random
+
+import pytest
+from test_cli import ordeal
+
+from ordeal.errors import OrdealError
+from ordeal.hunt import evidence, jobs, reductions, schedules, symptoms
+from ordeal.hunt.case import Case
+from ordeal.reports import hunt as pages
+from ordeal.situations import catalog, composed, faults
+from ordeal.situations.outcomes import Journal, Violation
+
+
+@pytest.mark.parametrize(("brokers", "absent_max"), [(3, 1), (3, 2), (5, 1)])
+def test_generated_rounds_are_valid_use_every_step_and_leave_a_quorum(brokers, absent_max):
+    used, most = set(), 0
+    for seed in range(300):
+        absent = 0
+        for step in composed.parse(schedules.compose(random.Random(seed), brokers, schedules.FAULT_WEIGHTS, absent_max, True), brokers):
+            absent += (step.verb in schedules.WITHOUT_METADATA) * (-1 if step.ends else 1)
+            used, most = used | {step.verb}, max(most, absent)
+    assert (used, most) == (set(composed.VERBS), absent_max)
+
+
+@pytest.mark.parametrize(
+    ("plan", "message"),
+    [
+        ("rounds: [crash]", "they need `situations`"),
+        ("situations: [all]\nrounds: crash", "a list of names is expected"),
+        ("situations: [all]\nrounds: [idle, crsh]", "rounds[1]: 'crsh' is not a step"),
+        ("situations: [all]\nrounds: ['elect n4']", "elect takes one broker of n1 to n3"),
+        ("situations: [all]\nrounds: ['hold-records n1 n1']", "takes two brokers"),
+        ("situations: [all]\nrounds: ['elect n1, end elect n1']", "is not in effect"),
+        ("situations: [all]\nrounds: ['kill n1, kill n1']", "is already in effect"),
+        ("situations: [all]\nrounds: ['idle,']", "'' is not a step"),
+        ("situations: [all]\nrounds: [slow-links]\ncluster: {nodes: 2}", "needs three brokers"),
+    ],
+)
+def test_a_bad_round_is_rejected_with_its_place(tmp_path, plan, message):
+    (tmp_path / "p.yaml").write_text(plan)
+    done = ordeal("run", "--plan", str(tmp_path / "p.yaml"), runs=tmp_path)
+    assert done.returncode == 64 and "p.yaml:" in done.stderr and message in done.stderr, done.stderr
+
+
+def test_a_round_does_not_run_without_its_faults():
+    catalog.check_round("fence n1", 3, faults.BASIC)
+    for text in ("hold-metadata n1", "late-fetches"):
+        with pytest.raises(ValueError, match="message proxy"):
+            catalog.check_round(text, 3, faults.BASIC)
+
+
+@pytest.mark.parametrize("seed", range(20))
+def test_reduction_leaves_exactly_what_the_failure_needs(seed):
+    chance = random.Random(seed)
+    rounds = [schedules.compose(chance, 3, schedules.FAULT_WEIGHTS, 2, True) for _ in range(8)]
+    needed = set(chance.sample(sorted(step for step in set(composed.parse(chance.choice(rounds), 3)) if step.nodes and not step.ends), 2))
+
+    def fails(case):
+        parsed = [set(composed.parse(text, 3)) for text in case.get("rounds") if text != "crash"]  # every candidate must be valid
+        return "b" in case.get("cluster.config") and "offsets" in case.get("situations") and any(needed <= steps for steps in parsed)
+
+    whole = Case([], {"situations": ["all"], "rounds": ["crash", *rounds], "cluster": {"config": dict.fromkeys("abc", "1")}})
+    small = reductions.reduce(whole, fails)
+    assert fails(small) and (reductions.size_of(small), small.get("cluster.config"), small.get("situations")) == (
+        2,
+        {"b": "1"},
+        ["offsets"],
+    )
+
+
+def test_the_remaining_step_of_a_plan_moves_to_the_start_of_a_short_trial():
+    steps = [{"id": f"r{n}", "when": {"time": f"{n * 5000}ms"}, "hold": "3s"} for n in range(1, 12)]
+    small = reductions.reduce(Case([], {"steps": steps, "time": "60s"}), lambda case: "r8" in [one["id"] for one in case.get("steps")])
+    assert small.document == {"steps": [{"id": "r8", "when": {"time": "2000ms"}, "hold": "3s"}], "time": "10s"}
+
+
+def test_the_control_keeps_the_workload_and_never_names_the_tested_cluster():
+    for target in (
+        "--kafka-version=4.4.0 --metadata-nodes 1",
+        "--bootstrap db:9092 --like orders",
+        "--target ssh --inventory i",
+        "--mutate a.b",
+    ):
+        assert Case([*target.split(), "--acks", "1"], {}).as_control().arguments == ["--acks", "1"]
+    assert Case(["--acks", "1"], {}).as_control() is None
+
+
+def test_a_known_defect_hides_no_other_finding(tmp_path):
+    journal = Journal(tmp_path, {}, ())
+    for situation, defect in (("retried-batches", "producer-snapshot"), ("retried-batches", ""), ("sequence-wraps", "")) * 2:
+        journal.record_violation(situation, "x", Violation("duplicate", "text", defect), 0, [])
+    properties = [{"name": name, "status": "violated"} for name in ("duplicate", "lost-write")]
+    verdict = {"sentence": "", "properties": properties, "violations": [{"property": "duplicate", "status": "violated"}]}
+    (tmp_path / "verdict.json").write_text(json.dumps(verdict))
+    (tmp_path / "trial.json").write_text(json.dumps({"spec": {}, "crashes": ["n1 exited"]}))
+    of_situations = {"producer-snapshot", "duplicate.retried-batches", "duplicate.sequence-wraps"}
+    assert journal.findings == of_situations and set(symptoms.of(tmp_path)) == of_situations | {"duplicate", "lost-write", "broker-crash"}
+
+
+def test_a_cluster_that_was_not_restored_gets_no_further_trial():
+    with pytest.raises(OrdealError, match="n2 is down"):
+        jobs.check_restored({"unrestored": ["n2 is down"]})
+
+
+def test_a_draft_shows_the_text_of_brokers_literally(tmp_path):
+    odd = "<script>```;"
+    texts = dict.fromkeys(("name", "broker", "expected", "actual", "known", "summary", "control", "next", "command", "plan", "report"), odd)
+    messages = evidence.messages(tmp_path, {"steps": [f"write {odd}: n2 returned NOT_LEADER_OR_FOLLOWER", "n1 restarted"]})
+    finding = texts | {"also": [], "procedure": [odd], "log": ["```"], "versions": {}, "settings": {"a": odd}, "messages": messages}
+    assert odd not in pages.write_finding(tmp_path, finding).read_text()
+    draft = (tmp_path / "draft.md").read_text()
+    assert "client->>n2: write #60;script#62;```#59;\n  n2->>client: NOT_LEADER_OR_FOLLOWER" in draft and "````\n```\n````" in draft
+
+
+def test_a_hunt_keeps_no_passing_trial_and_never_passes_without_trials(tmp_path):
+    hunt = ("hunt", "--plan", "kills", "--time", "1s")
+    assert ordeal(*hunt, "--trials", "1", "--out", str(tmp_path / "a"), runs=tmp_path).returncode == 0
+    assert not list(tmp_path.glob("a/trial-*")) and (tmp_path / "a" / "hunt.html").is_file()
+    broken = ordeal(*hunt, runs=tmp_path, ORDEAL_FAKE="broker-never-starts")
+    assert broken.returncode == 3 and "3 trials in a row could not run" in broken.stderr
+    assert "--promise" in ordeal("hunt", "--app", "true", runs=tmp_path).stderr

@@ -1,0 +1,52 @@
+"""`ordeal hunt` and `ordeal shrink` on real processes."""
+
+import json
+from pathlib import Path
+
+import pytest
+import yaml
+from harness import ordeal, told, verdict
+
+from ordeal.tail import Tail
+
+LIGHT = {"workload": {"name": "log", "rate": 50}}
+
+
+def plan_of(directory, **fields):
+    (file := directory / "given.yaml").write_text(json.dumps(LIGHT | fields))
+    return "--plan", str(file)
+
+
+@pytest.mark.timeout(600)
+def test_a_hunt_minimizes_a_planted_bug_and_its_control_passes(tmp_path):
+    plan = plan_of(tmp_path, situations=["rejected-batch", "lookup-by-time"], rounds=["elect n2, hold-records n2 n1"], min_faults=0)
+    done = ordeal(tmp_path, "hunt", *plan, "--mutate", "disk.skip_crc", "--time", "4s", "--trials", "1", "--json", timeout_s=550)
+    assert done.returncode == 1, told(done)
+    [found] = (hunt := json.loads(done.stdout))["findings"]
+    assert (found["name"], found["steps"], found["failed"], found["control"]) == ("corrupt-value.rejected-batch", 0, 5, "passed"), told(
+        done
+    )
+    directory = Path(hunt["directory"], "findings", found["name"])
+    assert yaml.safe_load((directory / "shrunk.yaml").read_text())["situations"] == ["rejected-batch"]
+    assert "client->>n" in (directory / "draft.md").read_text()
+
+
+@pytest.mark.long
+def test_generated_schedules_pass_on_the_correct_broker(tmp_path):
+    done = ordeal(tmp_path, "hunt", "--trials", "2", "--time", "40s", "--budget", "4m", "--json", timeout_s=900)
+    assert done.returncode == 0 and (hunt := json.loads(done.stdout))["episodes"] > 0 and not hunt["findings"], told(done)
+
+
+@pytest.mark.long
+def test_a_trial_is_shrunk_to_its_one_harmful_fault_and_resumes(tmp_path):
+    steps = [{"id": f"noise{n}", "when": f"{n}s", "do": "proc.pause", "on": "one", "hold": "100ms"} for n in (1, 2)]
+    isolation = {"do": "net.partition", "on": "leader(t/0)", "params": {"shape": "brokers-not-clients"}, "hold": "5s"}
+    plan = plan_of(tmp_path, steps=[*steps, {"id": "harmful", "when": "8s"} | isolation])
+    done = ordeal(tmp_path, "run", *plan, "--acks", "1", "--promise", "durable", "--time", "20s")
+    assert verdict(tmp_path)["verdict"] == "fail", told(done)
+    shrink = ("shrink", "latest", "--finding", "lost-write", "--json")
+    assert json.loads(ordeal(tmp_path, *shrink, "--budget", "5s").stdout)["status"] == "unfinished"
+    found = json.loads((done := ordeal(tmp_path, *shrink, timeout_s=1500)).stdout)
+    assert [step["id"] for step in yaml.safe_load(Path(found["scenario"]).read_text())["steps"]] == ["harmful"], told(done)
+    jobs = [row["job"] for file in (tmp_path / "latest").glob("shrink-*/ledger.jsonl") for row in Tail(file).read()]
+    assert found["failed"] >= 4 and len(jobs) == len(set(jobs))
