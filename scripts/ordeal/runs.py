@@ -125,7 +125,7 @@ def check_space(folder: Path, wanted: int) -> None:
 
 
 def drop_node_data(folder: Path) -> None:
-    for data in sorted(folder.glob("nodes/*/data")):
+    for data in sorted([*folder.glob("nodes/*/data"), *folder.glob("nodes/*/data2")]):
         if data.resolve().is_relative_to(folder.resolve()):  # A Python target may have linked a node to a directory of the user.
             shutil.rmtree(data, ignore_errors=True)
 

@@ -9,7 +9,7 @@ from ordeal.errors import HARNESS, USAGE, OrdealError
 from ordeal.situations import catalog, rounds, settings
 from ordeal.situations.clients.logs import ended_by_repeated_marker
 from ordeal.situations.cluster import Partition, Roles
-from ordeal.situations.outcomes import FILE, Journal, Violation
+from ordeal.situations.outcomes import FILE, Journal, Violation, lost_by_skipped_epoch
 from ordeal.situations.replication.model import PartitionModel
 from ordeal.situations.replication.wire import WireModel
 from ordeal.trial import availability, known_defects, options, situation_verdict
@@ -180,6 +180,23 @@ def test_a_skipped_epoch_explains_only_the_committed_offsets_that_its_leader_tru
     violation = Violation("inconsistent-offsets", f"in t/9, n1 delivered v1 of epoch 0 at offset {offset}, and then another record")
     Journal(tmp_path, {}, ()).record_violation("replicas-compared", "t", violation, 0, [])
     assert violation.defect == defect
+
+
+@pytest.mark.parametrize(
+    ("violated", "text", "explained"),
+    [
+        ("incomplete-isr", "offset {} of t/9 was committed, and n2 is in the ISR", [7, 8, 9]),
+        ("incomplete-isr", "offset {} of t/8 was committed, and n2 is in the ISR", []),
+        ("committed-truncation", "n2 had the committed records of t/9 below offset {}, and then", [8, 9, 10]),
+        ("end-offset-regression", "the end offset of t/9 was {} in epoch 2", [8, 9, 10]),
+        ("lost-write", "in t/9, n1 acknowledged v1 at offset {} (acks=all)", []),
+    ],
+)
+def test_a_skipped_epoch_explains_only_its_uncommitted_tail(tmp_path, violated, text, explained):
+    (tmp_path / "nodes" / "1").mkdir(parents=True)
+    line = "[Broker id=1] Leader t-9 starts at leader epoch 2 from offset 10, high watermark 7, Previous leader Some(1) and epoch was 0."
+    (tmp_path / "nodes" / "1" / "broker.log").write_text(line)
+    assert [offset for offset in range(20) if lost_by_skipped_epoch(tmp_path, Violation(violated, text.format(offset)))] == explained
 
 
 def test_incomplete_evidence_never_passes(tmp_path):

@@ -36,7 +36,8 @@ class Case:
 
     @property
     def text(self) -> str:
-        return yaml.safe_dump(json.loads(json.dumps(self.document)), sort_keys=False, allow_unicode=True, width=1000)
+        fields = {key: value for key, value in self.document.items() if value != {"config": {}}}
+        return yaml.safe_dump(json.loads(json.dumps(fields)), sort_keys=False, allow_unicode=True, width=1000)
 
     def get(self, path: str) -> Any:
         section, _, key = path.rpartition(".")

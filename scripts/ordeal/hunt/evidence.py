@@ -1,5 +1,6 @@
 """Selects the messages and the lines of the brokers' logs that belong to one violation."""
 
+import itertools
 import json
 import re
 import time
@@ -13,13 +14,13 @@ from ordeal.hunt import symptoms
 from ordeal.situations.replication import wire
 
 CLIENT = "client"
-MESSAGES_MAX, LINES_MAX, LINE_LENGTH = 60, 12, 400
-BEFORE_NS = 6 * 10**9
+MESSAGES_MAX, LINES_MAX, LINE_LENGTH = 80, 12, 400
+BEFORE_NS = 2 * 10**9
 PARTITION = re.compile(r"([A-Za-z_][\w.-]*)/(\d+)")
 EXCHANGE = re.compile(r"(.*): (?:accepted by (n\d+)|(n\d+) returned (\w+))")
 RESPONSE = re.compile(r"(n\d+) ((?:acknowledged|appended) .*)")
 NOTABLE = re.compile(r" (WARN|ERROR|FATAL|warn|error) ")
-CHANGE = re.compile(r"[Tt]runcat|starts at|ISR|partition\.")
+CHANGE = re.compile(r"Truncating to|starts at|ISR updated|partition\.")
 
 
 class Message(NamedTuple):
@@ -35,8 +36,24 @@ def messages(run: Path, symptom: Row) -> list[Message]:
     timed += [(event["t"], Message(f"step: {event['name']}")) for event in symptoms.events_of(run) if event["event"] == "step"]
     if named := PARTITION.search(symptom["text"]):
         timed += _fetches(run / wire.FILE, int(named[2]))
-    before = [message for at, message in sorted(timed) if symptom["since"] - BEFORE_NS < at <= symptom["since"]][-MESSAGES_MAX * 2 // 3 :]
-    return (before + [message for at, message in sorted(timed) if symptom["since"] < at <= symptom["t"]])[:MESSAGES_MAX]
+    began = _began_ns(run, symptom)
+    before = _condensed([message for at, message in sorted(timed) if began <= at <= symptom["since"]])[-MESSAGES_MAX * 3 // 4 :]
+    return (before + _condensed([message for at, message in sorted(timed) if symptom["since"] < at <= symptom["t"]]))[:MESSAGES_MAX]
+
+
+def _began_ns(run: Path, symptom: Row) -> int:
+    """Returns the start of the round that led to the violation."""
+    rounds = (event["t"] for event in symptoms.events_of(run) if event["event"] == "round")
+    return max((at for at in rounds if at < symptom["since"] - BEFORE_NS), default=0)
+
+
+def _condensed(found: list[Message]) -> list[Message]:
+    """Between two notes, only the last message of each kind on each link remains."""
+    latest: dict[object, Message] = {}
+    for notes, message in zip(itertools.accumulate(not one.sender for one in found), found):
+        latest.pop(kind := (notes, message._replace(text=message.text.partition(" ")[0])), None)
+        latest[kind] = message
+    return list(latest.values())
 
 
 def _of_step(step: str) -> list[Message]:
@@ -65,13 +82,16 @@ def log_lines(run: Path, symptom: Row) -> list[str]:
     named, prefix = PARTITION.search(symptom["text"]), re.escape(symptom.get("prefix", "").rstrip(".-"))
     subject = rf"\b{re.escape(named[1])}(-| partition=){named[2]}\b" if named else rf"{prefix}\b" if prefix else NOTABLE.pattern
     last_s, found = symptom.get("unix_s", time.time()) + 1, set[tuple[str, str]]()
-    last = {is_utc: time.strftime("%Y-%m-%dT%H:%M:%S", (time.gmtime if is_utc else time.localtime)(last_s)) for is_utc in (False, True)}
+    first_s = last_s - 1 - (symptom["t"] - _began_ns(run, symptom)) / 1e9 if "unix_s" in symptom else 0
+    clocks = {False: time.localtime, True: time.gmtime}  # by whether a line's time ends with Z
+    first, last = ({is_utc: time.strftime("%Y-%m-%dT%H:%M:%S", clocks[is_utc](at)) for is_utc in clocks} for at in (first_s, last_s))
     for path in run.glob("nodes/*/broker.log"):
         notable, others = deque[str](maxlen=LINES_MAX // 3), deque[str](maxlen=LINES_MAX * 2 // 3)
         with path.open(errors="replace") as log:
             for line in filter(re.compile(subject).search, log):
+                is_utc = line[23:24] == "Z"
                 is_relevant = NOTABLE.search(line) or not symptom.get("step_times") or CHANGE.search(line)
-                if is_relevant and line[:19] <= last[line[23:24] == "Z"] and re.search(subject, line[:LINE_LENGTH]):
+                if is_relevant and first[is_utc] <= line[:19] <= last[is_utc] and re.search(subject, line[:LINE_LENGTH]):
                     (notable if NOTABLE.search(line) else others).append(line.strip()[:LINE_LENGTH])
         found |= {(line, path.parent.name) for line in (*notable, *others)}
     return [f"n{node} {line}" for line, node in sorted(found)]

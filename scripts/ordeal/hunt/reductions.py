@@ -39,9 +39,9 @@ def guesses(whole: Case, symptom: Row, events: list[Row]) -> Iterator[Case]:
     yield whole
 
 
-def minimal(items: list[Item], holds: Callable[[list[Item]], bool]) -> list[Item]:
+def minimal(items: list[Item], holds: Callable[[list[Item]], bool], singly: bool = False) -> list[Item]:
     """Delta debugging in one pass per size: it removes everything, halves, quarters and so on, beginning at the end."""
-    size = len(items)
+    size = 1 if singly else len(items)
     while size and items:
         for end in range(len(items), 0, -size):
             if holds(fewer := items[: max(0, end - size)] + items[end:]):
@@ -51,8 +51,8 @@ def minimal(items: list[Item], holds: Callable[[list[Item]], bool]) -> list[Item
 
 
 def reduce(case: Case, fails: Fails) -> Case:
-    def reduced(items: list[Any], build: Callable[[list[Any]], Case]) -> Case:
-        left = minimal(items, lambda fewer: (smaller := build(fewer)) != case and fails(smaller))
+    def reduced(items: list[Any], build: Callable[[list[Any]], Case], singly: bool = False) -> Case:
+        left = minimal(items, lambda fewer: (smaller := build(fewer)) != case and fails(smaller), singly)
         return case if left == items else build(left)
 
     if names := case.get("situations"):
@@ -60,10 +60,10 @@ def reduce(case: Case, fails: Fails) -> Case:
         case = reduced(names, lambda left: case.with_value("situations", left or ["replication"])) if len(names) > 1 else case
     case = reduced(list((case.get("cluster.config") or {}).items()), lambda left: case.with_value("cluster.config", dict(left)))
     case = reduced(case.get("rounds") or [], lambda left: case.with_value("rounds", left or [IDLE]))
-    for ends in (False, True):
+    for ends in (False, True):  # most steps of a round are needed, so halves would be tried in vain
         steps = [(number, step.strip()) for number, text in enumerate(case.get("rounds") or []) for step in text.split(",")]
         chosen = [at for at, (_, step) in enumerate(steps) if step.startswith(f"{END} ") == ends]
-        case = reduced(chosen, functools.partial(_with_round_steps, case, steps, chosen))
+        case = reduced(chosen, functools.partial(_with_round_steps, case, steps, chosen), singly=True)
     case = reduced(case.get("script") or [], functools.partial(case.with_value, "script"))
     if case.get("steps") is not None:
         case = reduced(case.get("steps"), functools.partial(_with_plan_steps, case))

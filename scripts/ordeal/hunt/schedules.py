@@ -17,12 +17,11 @@ from ordeal.terminal import Terminal
 from ordeal.trial.situation_phases import supported_faults
 
 TIME_S, ROUNDS, COMPOSED_SHARE = 180, 60, 0.75
-STEPS_MAX = 16  # of a round, after which its faults only end
 WORKLOAD = {"name": "log", "rate": 50, "producers": 2, "consumers": 1}  # it leaves the CPUs to the situations
 FAVORED_AREAS = ("transactions", "offsets", "membership", "share-groups")
 FAULT_WEIGHTS = {
     "hold-records": 5,
-    "hold-fetches": 5,
+    "hold-fetches": 8,
     "hold-metadata": 5,
     "hold-markers": 1,
     "hold-isr-changes": 1,
@@ -59,6 +58,7 @@ class Schedules:
         self._settings = [key for key in SETTINGS if key in known and key not in spec.settings]
         self._may_add_controller = bool(kafka and kafka.mode == KRAFT and "metadata_nodes" not in spec.target_options)
         self._has_metadata_nodes = bool(target.metadata_nodes())
+        self._may_move_logs = bool(kafka and kafka.oldest.release.since("3.8" if kafka.mode == KRAFT else "2.0"))
         self._elects = not kafka or kafka.oldest.release.since("2.4")
         self._faults |= {} if self._elects else {"fence": 8}  # only a failure can then move a leader
 
@@ -72,8 +72,9 @@ class Schedules:
         varied = {key: chance.choice(SETTINGS[key]) for key in self._settings if not are_defaults_needed and chance.random() < 0.3}
         controller = ["--metadata-nodes", "1"] * (self._may_add_controller and (is_first or chance.random() < 0.7))
         absent_max = 2 if controller or self._has_metadata_nodes else 1  # the quorum must remain available
+        first_step = f"{composed.MOVE_LOGS}, " * (self._may_move_logs and not is_first and chance.random() < 0.3)
         schedule = [
-            compose(chance, self._brokers, self._faults, absent_max, self._elects)
+            first_step + compose(chance, self._brokers, self._faults, absent_max, self._elects)
             if self._brokers > 2 and chance.random() < COMPOSED_SHARE
             else chance.choice(self._named)
             for _ in range(ROUNDS)
@@ -83,29 +84,41 @@ class Schedules:
 
 
 def compose(chance: random.Random, brokers: int, weights: Mapping[str, float], absent_max: int, elects: bool) -> str:
-    """Faults gather around one leader. Leadership then moves away and often back, and the faults end in a random order."""
+    """Faults around one leader make the replicas differ. Leadership moves away and often back. Further faults then delay the
+    replicas' reconciliation while the first ones end, and another election follows.
+    """
     leader, *others = chance.sample(range(1, brokers + 1), brokers)
-    elect, active = chance.choice(("elect", "elect", "elect", "elect-coordinator")), list[Step]()
-    steps = [Step(elect, (leader,)), *[Step("shuffle")] * (chance.random() < 0.5)] * elects
+    moves_coordinators, active = chance.random() < 0.25, list[Step]()
+    steps = [Step("shuffle")] * (elects and chance.random() < 0.25)
 
-    def add_fault() -> None:
-        [verb] = chance.choices(list(weights), list(weights.values()))
+    def elect(node: int = 0) -> None:
+        steps.extend([Step("elect", (node,)) if node else Step("elect-others")] * elects)
+        steps.extend([Step("elect-coordinator", (node or chance.choice(others),))] * (elects and moves_coordinators))
+
+    def begin(verbs: list[str]) -> Step | None:
+        [verb] = chance.choices(verbs, [weights[one] for one in verbs])
         node = leader if chance.random() < (0.4 if verb in composed.OF_BROKERS else 0.75) else chance.choice(others)
         peer = chance.choice([other for other in (leader, *others) if other != node])
         step = Step(verb, (peer, node) if verb == "hold-fetches" else (node, peer)[: composed.ARITY[verb]])
         absent = [one.nodes for one in active if one.verb in WITHOUT_METADATA]
-        if step not in active and (verb not in WITHOUT_METADATA or (len(absent) < absent_max and step.nodes not in absent)):
-            steps.append(step)
-            active.append(step)
+        if step in active or (verb in WITHOUT_METADATA and (len(absent) == absent_max or step.nodes in absent)):
+            return None
+        steps.append(step)
+        active.append(step)
+        return step
 
-    for _ in range(chance.randint(3, 5)):
-        add_fault()
-    route = [*chance.sample(others, chance.randint(1, 2)), *[leader] * (chance.random() < 0.75)]
-    steps += [Step(elect, (node,)) for node in route] * elects
-    while active:
-        if chance.random() < 0.25 and len(steps) < STEPS_MAX:
-            add_fault()
-        steps.append(active.pop(chance.randrange(len(active)))._replace(ends=True))
-        steps += [Step("idle")] * (chance.random() < 0.3)
-        steps += [Step(elect, (chance.choice(others),))] * (elects and chance.random() < 0.2)
+    elect(leader)
+    early = [step for _ in range(chance.randint(2, 4)) if (step := begin([one for one in weights if one != "hold-fetches"]))]
+    elect()
+    for _ in range(chance.randint(1, 2)):
+        begin([one for one in weights if one != "hold-metadata"])
+    if chance.random() < 0.7:
+        elect(leader)
+    for step in chance.sample(early, len(early)):
+        active.remove(step)
+        steps.append(step._replace(ends=True))
+    steps.append(Step("idle"))
+    elect()
+    if not elects:
+        begin(["fence"])
     return ", ".join(map(str, steps))

@@ -18,6 +18,7 @@ from ordeal.terminal import count, seconds
 
 TRIALS, RELIABLE = 5, 4
 ATTEMPTS_OF_WHOLE = 2
+CYCLES = 2  # through the rounds of a candidate, if no episode needs more time
 FIRST_NEW_SEED = 100  # the rate is measured with other seeds than those that selected the case
 
 
@@ -64,10 +65,11 @@ class Shrinker:
             self._reduce_s += self.spent_s
             small = reductions.reduce(confirmed, lambda one: self.spent_s < self._reduce_s and self._fails(one, self._attempts))
             status = "minimized" if self.spent_s < self._reduce_s else "partly minimized"
-            surer = small.lasting(3 * reductions.time_of(small)) if small.get("rounds") else confirmed
-            if not self._measure(small, may_give_up=surer != small):
-                self._measure(surer, may_give_up=False)
-                status = status if small.get("rounds") else "reproduced, but a smaller case was unreliable"
+            if small.get("rounds"):  # a trial ends at the finding, so more time costs little
+                self._measure(small.lasting(2 * reductions.time_of(small)), may_give_up=False)
+            elif not self._measure(small, may_give_up=small != confirmed):
+                self._measure(confirmed, may_give_up=False)
+                status = "reproduced, but a smaller case was unreliable"
             self.result.status = status
             self._run_control()
 
@@ -140,6 +142,8 @@ class Shrinker:
                 self._runner.directory, self._seed + attempt
             )
             spec.sought_finding = self._name
+            if self.result.case and attempt < FIRST_NEW_SEED and not is_control and spec.situations == ["replication"]:
+                spec.rounds_max = CYCLES * len(spec.rounds)
             for row in self._runner.run([jobs.job_of(key, spec)], trials=True, refine=refine):
                 self._rows[key] = row
                 jobs.check_restored(row)

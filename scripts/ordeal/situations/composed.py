@@ -1,8 +1,10 @@
 """Rounds that a plan composes of single steps, such as `hold-metadata n1, elect n2, end hold-metadata n1`."""
 
 import contextlib
+import functools
 import inspect
 import re
+import threading
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any, NamedTuple
 
@@ -12,8 +14,8 @@ from ordeal.situations.faults import messages, of_processes
 from ordeal.situations.rounds import Rounds
 
 Lasting = contextlib.AbstractContextManager[None]
-END = "end"
-STEP_S, ELECTION_S = 0.3, 1
+END, MOVE_LOGS = "end", "move-logs"
+STEP_S, ELECTION_S, MOVE_S = 0.3, 1, 0.05
 INTERNAL_TOPICS = ("__consumer_offsets", "__transaction_state", "__share_group_state")
 
 
@@ -52,18 +54,28 @@ class ComposedRounds(Rounds):
 
     def elect(self, node: int) -> None:
         """X is elected in each partition of the situations in which it is in sync."""
-        in_use = set().union(*self._cluster.in_use.copy().values())
-        self._elect(node, [*(subject.model.at for subject in self._walk.subjects), *in_use])
+        self._elect([node], self._partitions())
+
+    def elect_others(self) -> None:
+        """A random in-sync follower is elected in each partition of the situations."""
+        self._elect(self._cluster.nodes, self._partitions())
 
     def elect_coordinator(self, node: int) -> None:
         """X is elected in each partition of the internal topics in which it is in sync."""
-        self._elect(node, [Partition(topic, number) for topic in INTERNAL_TOPICS for number in self._cluster.partitions(topic)])
+        self._elect([node], [Partition(topic, number) for topic in INTERNAL_TOPICS for number in self._cluster.partitions(topic)])
 
-    def _elect(self, node: int, partitions: list[Partition]) -> None:
-        cluster = self._cluster
-        if cluster.elects and (due := [at for at in partitions if node in (roles := cluster.roles(at)).isr and node != roles.leader]):
-            cluster.elect(dict.fromkeys(due, node))
-            self._wait_until(lambda: cluster.roles(due[0]).leader == node, ELECTION_S)
+    def _partitions(self) -> list[Partition]:
+        return [*(subject.model.at for subject in self._walk.subjects), *set().union(*self._cluster.in_use.copy().values())]
+
+    def _elect(self, nodes: list[int], partitions: list[Partition]) -> None:
+        cluster, leaders = self._cluster, {}
+        for at in partitions if cluster.elects else ():
+            roles = cluster.roles(at, refresh=not at.number)
+            if followers := [node for node in nodes if node in roles.isr and node != roles.leader]:
+                leaders[at] = self._random.choice(followers)
+        if first := next(iter(leaders), None):
+            cluster.elect(leaders)
+            self._wait_until(lambda: cluster.roles(first).leader == leaders[first], ELECTION_S)
 
     @contextlib.contextmanager
     def shuffle(self) -> Iterator[None]:
@@ -71,6 +83,25 @@ class ComposedRounds(Rounds):
         self._walk.random_leaders = "any"
         yield
         self._walk.random_leaders = "none"
+
+    @contextlib.contextmanager
+    def move_logs(self) -> Iterator[None]:
+        """Random replicas keep moving between the log directories of their brokers. Apache Kafka gets two for this step."""
+        moving = self._walk.episode.in_background(functools.partial(self._move_logs, ended := threading.Event()))
+        try:
+            yield
+        finally:
+            ended.set()
+            moving.result()
+
+    def _move_logs(self, ended: threading.Event) -> None:
+        cluster, chance = self._cluster, self._walk.episode.random
+        while not ended.wait(MOVE_S):
+            described = cluster.call(node := cluster.any_node(), "DescribeLogDirs", {"Topics": []})
+            if len(directories := [row["LogDir"] for row in described.get("Results", ())]) > 1:
+                at = chance.choice(self._partitions())
+                move = {"Path": chance.choice(directories), "Topics": [{"Name": at.topic, "Partitions": [at.number]}]}
+                cluster.call(node, "AlterReplicaLogDirs", {"Dirs": [move]})
 
     def hold_records(self, leader: int, follower: int) -> Lasting:
         """The fetch responses of the leader X do not reach the follower Y."""
@@ -110,8 +141,8 @@ class ComposedRounds(Rounds):
         self._cluster.restarts[node] += 1
 
 
-INSTANT = ("idle", "elect", "elect-coordinator")
-WITHOUT_FAULT = (*INSTANT, "shuffle")
+INSTANT = ("idle", "elect", "elect-others", "elect-coordinator")
+WITHOUT_FAULT = (*INSTANT, "shuffle", MOVE_LOGS)
 OF_MESSAGES = ("hold-records", "hold-fetches", "hold-markers", "hold-isr-changes", "hold-metadata")
 OF_BROKERS = ("fence", "kill")
 VERBS: dict[str, Callable[..., Any]] = {

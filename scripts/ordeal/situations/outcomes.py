@@ -28,6 +28,18 @@ KNOWN_DEFECTS = {
 SKIPPED_MARKER = "KAFKA-20734"
 OF_SKIPPED_MARKER = ("hanging-transaction", "fused-transactions", "aborted-transaction-read", "lost-commit", "stalled", "wrong-table",
                      "zombie-write", "wrong-response", "torn-transaction")  # fmt: skip
+REPLACED = r"in (?P<at>\S+/\d+), .*? at offset (?P<offset>\d+)"
+# Where the text of a violation names a committed offset, or the end offset after it.
+OFFSET_IN = {
+    "lost-write": (REPLACED, 0),
+    "inconsistent-offsets": (REPLACED, 0),
+    "incomplete-isr": (r"offset (?P<offset>\d+) of (?P<at>\S+) was committed", 0),
+    "committed-truncation": (r"records of (?P<at>\S+) below offset (?P<offset>\d+)", 1),
+    "end-offset-regression": (r"end offset of (?P<at>\S+) was (?P<offset>\d+)", 1),
+}
+# These are stages of one failure, and timing decides which check sees it first.
+UNSAFE_COMMIT = ("incomplete-isr.fetches-inspected", "incomplete-isr.isr-inspected", "committed-truncation.fetches-inspected",
+                 "lost-write.replicas-compared")  # fmt: skip
 
 
 class NotReached(Exception):
@@ -64,7 +76,8 @@ def reached_if(condition: object, otherwise: str) -> None:
 
 
 def finding_name(violated: str, situation: str, defect: str) -> str:
-    return defect or f"{violated}.{situation}"
+    name = f"{violated}.{situation}"
+    return defect or ("unsafe-commit" if name in UNSAFE_COMMIT else name)
 
 
 def without_markers(run: Path) -> set[str]:
@@ -76,21 +89,27 @@ def without_markers(run: Path) -> set[str]:
     return found
 
 
-def lost_by_skipped_epoch(run: Path, text: str) -> bool:
-    """Whether a broker succeeded itself across an epoch, then committed the offset that a violation names, and truncated it."""
-    if not (named := re.search(r"in (\S+)/(\d+), .*? at offset (\d+)", text)):
+def lost_by_skipped_epoch(run: Path, violation: Violation) -> bool:
+    """Whether a broker succeeded itself across an epoch while the offset that a violation names was in its uncommitted tail.
+
+    If a client has seen another record there, that broker must also have truncated the offset below its high watermark.
+    """
+    pattern, distance = OFFSET_IN.get(violation.property, ("", 0))
+    if not pattern or not (named := re.search(pattern, str(violation))):
         return False
-    partition, offset = re.escape(f"{named[1]}-{named[2]}"), int(named[3])
-    leads = re.compile(rf"id=(\d+)\] Leader {partition} .* at leader epoch (\d+) .* watermark (\d+),.* leader Some\(\1\) .* was (\d+)")
+    partition, offset = re.escape(named["at"].replace("/", "-")), int(named["offset"]) - distance
+    leads = re.compile(rf"id=(\d+)\] Leader {partition} .* epoch (\d+) from offset (\d+).* watermark (\d+),.* Some\(\1\) .* was (\d+)")
     truncates = re.compile(rf"Truncating {partition} to offset (\d+) below high watermark (\d+)")
     for path in run.glob("nodes/*/broker.log"):
-        has_skipped = False
+        has_skipped, lacks_truncation = False, pattern == REPLACED
         with path.open(errors="replace") as log:
             for line in log:
                 if match := leads.search(line):
-                    has_skipped |= int(match[2]) > int(match[4]) + 1 and int(match[3]) <= offset
+                    has_skipped |= int(match[2]) > int(match[5]) + 1 and int(match[4]) <= offset < int(match[3])
                 elif has_skipped and (match := truncates.search(line)) and int(match[1]) <= offset < int(match[2]):
-                    return True
+                    lacks_truncation = False
+        if has_skipped and not lacks_truncation:
+            return True
     return False
 
 
@@ -100,6 +119,7 @@ class Journal:
     def __init__(self, run: Path, catalog: Mapping[str, str], accepted: Collection[str]):
         self.reached: Counter[str] = Counter()
         self.alarm = ""  # the first violation that is not an accepted defect
+        self.rounds = 0  # that have begun
         self.findings: set[str] = set()
         self.run, self._accepted = run, accepted
         self._lock = threading.Lock()
@@ -119,7 +139,7 @@ class Journal:
         self.reached[situation] += 1
         if violation.property in OF_SKIPPED_MARKER and any(one.startswith(prefix) for one in without_markers(self.run)):
             violation.defect = SKIPPED_MARKER
-        if violation.property in ("inconsistent-offsets", "lost-write") and lost_by_skipped_epoch(self.run, str(violation)):
+        if lost_by_skipped_epoch(self.run, violation):
             violation.defect = "skipped-epoch"
         if violation.defect not in self._accepted:
             self.alarm = self.alarm or f"{violation.property}: {violation}"
@@ -129,6 +149,7 @@ class Journal:
         self.findings.add(finding_name(violation.property, situation, violation.defect))
 
     def record_round(self, name: str) -> None:
+        self.rounds += 1
         self._append("round", name=name)
 
     def record_step(self, name: str) -> None:

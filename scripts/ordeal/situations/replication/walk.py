@@ -30,7 +30,7 @@ ON_WIRE = "fetches-inspected"
 TICK_S = 0.06
 WRITERS = 3  # per broker, with acks=all; a connection is blocked until its write is acknowledged
 DEBUGGING_REPLICA = -2  # reads any replica of an older broker, including its uncommitted records
-STEPS_SHOWN = 40
+STEPS_SHOWN = 80
 
 
 @dataclass(eq=False)

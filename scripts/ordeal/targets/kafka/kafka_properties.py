@@ -5,6 +5,7 @@ from pathlib import Path
 
 from ordeal import layout
 from ordeal.config.spec import PAGE_CACHE, Spec
+from ordeal.situations.composed import MOVE_LOGS
 
 
 def voters_of(spec: Spec, dedicated: Sequence[int] = ()) -> list[str]:
@@ -20,7 +21,7 @@ def broker_properties(spec: Spec, node: int, directory: Path) -> dict[str, str]:
         "listeners": f"CLIENT://{address}:{layout.CLIENT_PORT},REPLICATION://{address}:{layout.REPLICATION_PORT}",
         "listener.security.protocol.map": "CLIENT:PLAINTEXT,REPLICATION:PLAINTEXT,CONTROLLER:PLAINTEXT",
         "inter.broker.listener.name": "REPLICATION",
-        "log.dirs": str(directory / "data"),
+        "log.dirs": ",".join(str(directory / name) for name in ("data", *["data2"] * any(MOVE_LOGS in one for one in spec.rounds))),
         "num.partitions": str(spec.partitions),
         "default.replication.factor": str(spec.rf),
         "min.insync.replicas": str(spec.min_isr),
