@@ -115,6 +115,17 @@ def test_a_draft_shows_the_text_of_brokers_literally(tmp_path):
     assert "client->>n2: write #60;script#62;```#59;\n  n2->>client: NOT_LEADER_OR_FOLLOWER" in draft and "````\n```\n````" in draft
 
 
+@pytest.mark.parametrize(("more", "message"), [("--set log.dirs=/srv", "log.dirs"), ("--ye", "unrecognized"), ("--rf 9", "--rf 9")])
+def test_a_stored_command_is_checked_before_any_trial(tmp_path, more, message):
+    run = tmp_path / "stored"
+    ordeal("run", "--plan", "kills", "--time", "1s", "--out", str(run), runs=tmp_path)
+    assert "nothing to shrink" in ordeal("shrink", str(run), runs=tmp_path).stderr
+    trial = json.loads((run / "trial.json").read_text())
+    (run / "trial.json").write_text(json.dumps(trial | {"command": f"{trial['command']} {more}", "crashes": ["n1 exited"]}))
+    done = ordeal("shrink", str(run), runs=tmp_path)
+    assert done.returncode == 64 and message in done.stderr and not list(run.glob("shrink-*")), done.stderr
+
+
 def test_a_hunt_keeps_no_passing_trial_and_never_passes_without_trials(tmp_path):
     hunt = ("hunt", "--plan", "kills", "--time", "1s")
     assert ordeal(*hunt, "--trials", "1", "--out", str(tmp_path / "a"), runs=tmp_path).returncode == 0

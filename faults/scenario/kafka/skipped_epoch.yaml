@@ -12,7 +12,7 @@ script:
   - let: {first: leader(t/0), short: "followers(t/0)[0]", truncated: "followers(t/0)[1]"}
   - send: {topic: t, count: 3}
   - {net.message: {from: first, to: short}, params: {action: hold, api: Fetch, reply: true, count: 1000}, as: tail}
-  - {net.message: {from: controller(), to: first}, params: {action: hold, api: Fetch, reply: true, count: 1000}, as: metadata}
+  - {net.message: {from: first, to: controller()}, params: {action: hold, api: Fetch, count: 1000}, as: metadata}
   - {wait: "held(tail) > 0 and held(metadata) > 0", message: the leader's metadata and one follower are delayed}
   - send: {topic: t, within: 25s, wait: false}
   - {wait: "end(truncated, t/0) > end(short, t/0)", message: the other follower has an uncommitted record}

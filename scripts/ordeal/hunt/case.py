@@ -21,7 +21,7 @@ from ordeal.trial import options
 
 OF_ONE_TRIAL = ("--plan", "--scenario", "--time", "--seed", "--out")
 CONSENT = ("--yes", "--allow-shared")  # a stored trial cannot give it
-SCENARIO_KEYS = ("cluster", "workload", "script", "plan", "time")
+SCENARIO_KEYS = ("cluster", "workload", "script")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -85,7 +85,7 @@ def of_trial(run: Path, in_situation: bool) -> Case:
     if spec.get("situations") and (in_situation or targets.find(trial["target"]).controlled):
         document["situations"] = spec["situations"]
     else:
-        steps = documents.document(run / "resolved-plan.json", name=str).get("steps", [])
+        steps = documents.document(run / "resolved-plan.json").get("steps", [])
         document["steps"] = [{key: value for key, value in step.items() if key != "resolved"} for step in steps]
         arguments = options.without(arguments, "--accept")
     return Case(arguments, document).lasting(spec["time_s"])

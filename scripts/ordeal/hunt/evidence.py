@@ -91,7 +91,7 @@ def log_lines(run: Path, symptom: Row) -> list[str]:
             for line in filter(re.compile(subject).search, log):
                 is_utc = line[23:24] == "Z"
                 is_relevant = NOTABLE.search(line) or not symptom.get("step_times") or CHANGE.search(line)
-                if is_relevant and first[is_utc] <= line[:19] <= last[is_utc] and re.search(subject, line[:LINE_LENGTH]):
+                if is_relevant and first[is_utc] <= line[:19].replace(" ", "T") <= last[is_utc] and re.search(subject, line[:LINE_LENGTH]):
                     (notable if NOTABLE.search(line) else others).append(line.strip()[:LINE_LENGTH])
         found |= {(line, path.parent.name) for line in (*notable, *others)}
     return [f"n{node} {line}" for line, node in sorted(found)]

@@ -8,7 +8,7 @@ import dataclasses
 from collections.abc import Sequence
 from pathlib import Path
 
-from ordeal import runs
+from ordeal import confinement, runs
 from ordeal.campaign.documents import Row
 from ordeal.campaign.runner import Runner
 from ordeal.errors import HARNESS, OUTCOME_WORDS, USAGE, OrdealError
@@ -136,7 +136,7 @@ class Shrinker:
             label = "control" if is_control else "measure" if attempt >= FIRST_NEW_SEED else "shrink"
             self._runner.terminal.phase(label, f"{count(reductions.size_of(candidate), 'step')} · {seconds(row['took_s'])} · {outcome}")
 
-        if (key := f"{self._name}-{candidate.digest}-{attempt}") not in self._rows:
+        if (key := f"{confinement.directory_name(self._name)}-{candidate.digest}-{attempt}") not in self._rows:
             consent = () if is_control else self._consent
             spec = dataclasses.replace(candidate, arguments=[*candidate.arguments, *consent]).spec(
                 self._runner.directory, self._seed + attempt

@@ -2,9 +2,10 @@
 
 import argparse
 import json
+import tempfile
 from pathlib import Path
 
-from ordeal import paths, runs
+from ordeal import confinement, layout, paths, runs
 from ordeal.campaign import documents, ledger
 from ordeal.campaign.runner import Runner
 from ordeal.errors import PASS, UNKNOWN, VIOLATION, meant, usage
@@ -25,6 +26,9 @@ def shrink(run: Path, out: Path, budget_s: float, arguments: argparse.Namespace,
         raise usage(f"--out {out} cannot be written", "name a new file in an existing directory")
     build.ensure(terminal)
     whole = case.of_trial(run, bool(found[name]["situation"]))
+    with tempfile.TemporaryDirectory() as scratch:
+        spec = whole.spec(Path(scratch), 1)
+    confinement.check_broker_settings(layout.node_properties(spec, 1, Path()), paths.shown(run / "trial.json"))
     fingerprint = ledger.fingerprint([name, whole.arguments, whole.document], build.TRIAL_TARGETS)
     places = runs.alternatives(run / f"shrink-{fingerprint[:6]}")
     own = ledger.OwnLedger(

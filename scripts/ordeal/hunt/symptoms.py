@@ -19,14 +19,16 @@ def events_of(run: Path) -> list[Row]:
 
 def of(run: Path) -> dict[str, Row]:
     """Returns the first violation of each finding, by its name, in the order of their times."""
-    trial, verdict = documents.document(run / "trial.json", spec=dict), documents.document(run / "verdict.json", properties=list)
+    trial = documents.document(run / "trial.json", spec=dict)
+    verdict = documents.document(run / "verdict.json", properties=list, violations=list, sentence=str)
     found: dict[str, Row] = {}
-    for event in (event for event in events_of(run) if event["event"] == "violation"):
+    events = [event for event in events_of(run) if event["event"] == "violation"]
+    for event in events:
         found.setdefault(outcomes.finding_name(event["property"], event["situation"], event["defect"]), event)
     phases = trial.get("phases", {})
     began, ended = phases.get("drive", 0), phases.get("drain", 0)
     plain = {"situation": "", "defect": "", "since": began, "t": ended, "steps": []}
-    of_situations = {event["property"] for event in events_of(run) if "property" in event}
+    of_situations = {event["property"] for event in events}
     for row in (row for row in verdict["properties"] if row["status"] == "violated"):
         listed = (one for one in verdict["violations"] if (one["property"], one["status"]) == (row["name"], "violated"))
         first: Row = next((one for one in listed if "situation" not in one), {})

@@ -1,6 +1,5 @@
 """The options of a trial, and what they resolve to. The command line wins over the plan, the plan over the defaults."""
 
-import argparse
 import dataclasses
 import os
 import random
@@ -13,6 +12,7 @@ from ordeal.app.declared import declaration, services
 from ordeal.app.declared import flags as app_flags
 from ordeal.app.declared import section as app_section
 from ordeal.arguments import seconds_of, setting
+from ordeal.cli import Parser
 from ordeal.config import clients, group_protocol, plans, scenarios, workloads
 from ordeal.config.settings import DEFAULTS, MAX_NODES, WORKLOAD_WITH_APP, plan_keys, range_rule
 from ordeal.config.spec import PAGE_CACHE as PAGE_CACHE  # users' targets import both from here
@@ -289,7 +289,7 @@ def _usual_workload(arguments, workload: dict) -> str:
 
 def of_command(command: str, out: Path | None = None) -> Spec:
     """The spec of `./ordeal run ...`; a campaign shows the command that repeats one trial."""
-    parser = argparse.ArgumentParser()
+    parser = Parser("run", "", "")
     add_run_options(parser)
     spec = resolve(parser.parse_args(shlex.split(command)[2:]))
     spec.command, spec.out = command, out and str(out)
