@@ -84,6 +84,7 @@ nav:
   - Evidence:
       - evidence/benchmarks.md
       - evidence/default-trials.md
+      - evidence/hunts.md
       - evidence/known-bugs.md
       - evidence/findings.md
       - evidence/kafka-bugs.md
