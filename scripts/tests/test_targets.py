@@ -26,7 +26,7 @@ FAKES = ROOT / "scripts" / "tests" / "fakes"
 
 def spec(**changes):
     known = {"nodes": 3, "rf": 3, "min_isr": 2, "partitions": 6, "durability": "page-cache", "settings": {}, "mutations": [], "target_options": {}}
-    return SimpleNamespace(**(known | changes))
+    return SimpleNamespace(rounds=[], **(known | changes))
 
 
 @pytest.fixture

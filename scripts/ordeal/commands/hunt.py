@@ -14,7 +14,6 @@ from ordeal.config.spec import Spec
 from ordeal.errors import PASS, UNKNOWN, usage, worst
 from ordeal.hunt import case, schedules
 from ordeal.hunt.search import Hunt, SpecOf
-from ordeal.reports.hunt import state_of, write_index
 from ordeal.terminal import Terminal, count
 from ordeal.toolchain import build
 from ordeal.trial import options, situation_options
@@ -75,6 +74,8 @@ def _trials(arguments: argparse.Namespace, common: Spec, typed: list[str], first
 
 
 def _conclude(hunt: Hunt, campaign: runner.Runner) -> Row:
+    from ordeal.reports.hunt import state_of, write_index
+
     terminal, rows, found = campaign.terminal, list(hunt.rows.values()), hunt.findings()
     unknown = sum(not one["defect"] and not one["with"] for one in found)
     undecided = findings.grouped(row for row in rows if row["exit"] != PASS and not row.get("violated"))

@@ -9,8 +9,6 @@ import shlex
 from pathlib import Path
 from typing import Any
 
-import yaml
-
 from ordeal import paths, targets
 from ordeal.campaign import documents
 from ordeal.campaign.documents import Row
@@ -36,6 +34,8 @@ class Case:
 
     @property
     def text(self) -> str:
+        import yaml  # --help works before any package is installed
+
         fields = {key: value for key, value in self.document.items() if value != {"config": {}}}
         return yaml.safe_dump(json.loads(json.dumps(fields)), sort_keys=False, allow_unicode=True, width=1000)
 

@@ -13,7 +13,6 @@ from ordeal.config.settings import MAX_NODES
 from ordeal.hunt import evidence, reductions, symptoms
 from ordeal.hunt.case import Case
 from ordeal.hunt.shrinking import Result
-from ordeal.reports.hunt import write_finding
 from ordeal.situations import catalog, composed
 from ordeal.situations.outcomes import KNOWN_DEFECTS
 
@@ -34,6 +33,8 @@ def case_text(result: Result) -> str:
 
 def write(result: Result, directory: Path) -> Path:
     """Returns the page."""
+    from ordeal.reports.hunt import write_finding
+
     directory.mkdir(parents=True, exist_ok=True)
     run, case = result.run, result.case
     symptom, trial = symptoms.of(run)[result.name], documents.document(run / "trial.json", config=dict)

@@ -17,6 +17,7 @@ def plan_of(directory, **fields):
     return "--plan", str(file)
 
 
+@pytest.mark.ci
 @pytest.mark.timeout(600)
 def test_a_hunt_minimizes_a_planted_bug_and_its_control_passes(tmp_path):
     plan = plan_of(tmp_path, situations=["rejected-batch", "lookup-by-time"], rounds=["elect n2, hold-records n2 n1"], min_faults=0)
