@@ -92,7 +92,7 @@ Result<bool> Follower::grow(const std::string& path) {
     const auto body = read_at(in, file.at + sizeof head, head.body_bytes());
     if (body.size() < head.body_bytes() || crc32c(body) != head.body_crc) return false;  // not all of it is there yet
     std::vector<history::Record> records(head.record_count);
-    std::memcpy(records.data(), body.data(), records.size() * sizeof(history::Record));
+    if (!records.empty()) std::memcpy(records.data(), body.data(), records.size() * sizeof(history::Record));
     check_.feed(file.writer, records);
     read += records.size();
     file.at += codec::padded(sizeof head + head.body_bytes());
