@@ -149,6 +149,13 @@ def test_tiers_and_shards_lose_no_test(project):
     assert sorted(listed("--long", "--shard", "1/2") + listed("--long", "--shard", "2/2")) == ["test_b", "test_long[0]", "test_long[1]"]
 
 
+@pytest.mark.parametrize(("outer", "inner", "in_ci"), [("ci", "long", "test_a[0]"), ("long", "ci", "test_a[1]")])
+def test_the_tier_of_a_parameter_overrides_that_of_its_test(project, outer, inner, in_ci):
+    cases = f"[0, pytest.param(1, marks=pytest.mark.{inner})]"
+    project.tests(f"@pytest.mark.{outer}\n@pytest.mark.parametrize('n', {cases})\ndef test_a(n): pass")
+    assert list(project.run("--list", "--ci")[1]) == [in_ci]
+
+
 def test_long_tests_are_recorded_and_resumed(project):
     file = project.tests(TIERS)
     project.write(ledger.FILE, "removed.py::test\tpassed\t2026-01-01T00:00Z\t1\t0\n")

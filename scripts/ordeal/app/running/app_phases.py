@@ -166,11 +166,13 @@ class AppPhases:
             self._feeder = Feeder(self.instances, self.collector.sent, self.processes.dialer().dial)
         began, connections = time.monotonic(), startup.Connections(port for _, port in admin.endpoints(self.instances.bootstrap))
         pacer = Pacer(self.app, began) if self.app.adaptive_rate and not self.app.is_fed else None
-        deadline, has_written = began + self.app.start_s, False
+        deadline, progress = began + self.app.start_s, (False, False)
 
         def works() -> bool:
-            nonlocal deadline, has_written
-            if not has_written and (has_written := self.logs.count(self.app.output_topics) > 0):
+            nonlocal deadline, progress
+            # Topics are read independently, so a commit can be seen before the output that preceded it.
+            before, progress = progress, (self.logs.count(self.app.output_topics) > 0, bool(self.logs.commits))
+            if progress != before:
                 deadline = max(deadline, time.monotonic() + self.app.start_s / 3)  # a slow start must leave time to observe it
             last = time.monotonic() > deadline
             connections.observe(self._pids.values())

@@ -46,9 +46,10 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Func
 
 
 def _case_of(item: pytest.Function) -> Case:
-    marks = {mark.name: mark.args for mark in reversed(list(item.iter_markers()))}  # the closest one wins
-    suite, tier = suite_of(item.nodeid), CI if CI in marks else LONG if LONG in marks else DEFAULT
-    parameters = item.callspec.params if hasattr(item, "callspec") else {}
+    parameters, of_parameters = (item.callspec.params, item.callspec.marks) if hasattr(item, "callspec") else ({}, [])
+    closest_first = [*of_parameters, *item.iter_markers()]  # pytest lists a function's marks before those of its parameters
+    marks = {mark.name: mark.args for mark in reversed(closest_first)}
+    suite, tier = suite_of(item.nodeid), next((mark.name for mark in closest_first if mark.name in (CI, LONG)), DEFAULT)
     fixtures = [definitions[-1] for definitions in item._fixtureinfo.name2fixturedefs.values()]
     return Case(
         item.nodeid,
