@@ -450,6 +450,22 @@ def test_order_is_not_checked_where_no_key_repeats():
     assert found.verdict == "pass" and "same key" in unchecked(found, "app-key-order")
 
 
+def test_a_history_upholds_the_same_guarantee_with_and_without_a_promise():
+    recording = Recording(2)
+    recording.output(1, 0)
+    recording.commit(2)
+    free, promised = recording.assess(), recording.assess("at-least-once")
+    assert free.verdict == "pass" and free.sentence().startswith("1 input with outputs out of key order; the strongest guarantee")
+    assert promised.verdict == "fail" and "upheld at-least-once, but violated key order" in promised.sentence()
+
+
+def test_a_pass_without_a_promise_begins_with_its_losses():
+    recording = Recording(3)
+    recording.output(0, 2)
+    recording.commit(3)
+    assert recording.assess().verdict == "pass" and recording.assess().sentence().startswith("1 input lost; ")
+
+
 def test_at_most_once_checks_the_order_of_a_producer_that_is_not_idempotent():
     recording = Recording(2)
     recording.commit(2)

@@ -124,6 +124,8 @@ class Assessment:
         under = f"for {len(self.evidence.visible_inputs):,} inputs under {self.disruptions.summary()}"
         if self.violated:
             what = f"violated {self.evidence.promise}" if self.evidence.promise else "upheld no delivery guarantee"
+            if self.promise in self.upheld and [result.of for result in self.violated] == [REORDERED] and not self.doubts:
+                what = f"upheld {self.promise}, but violated key order"
             return f"the application {what}: {'; '.join(result.description for result in self.violated)}"
         if self.inconclusive:
             requested = f" for {self.evidence.promise}" if self.evidence.promise else ""
@@ -132,7 +134,9 @@ class Assessment:
             return f"the application upheld {self.promise} {under}"
         both = self.promise == "at-least-once" and "at-most-once" in self.upheld
         unchecked = " (exactly-once was not checked)" if self._doubts_of_exactly_once() else ""
-        return f"the strongest guarantee that the application upheld is {self.promise}{' (and at-most-once)' * both}, {under}{unchecked}"
+        found = "".join(f"{result.description}; " for result in self.results if result.findings and result.of in (*LOSSES, REORDERED))
+        strongest = f"the strongest guarantee that the application upheld is {self.promise}{' (and at-most-once)' * both}"
+        return f"{found}{strongest}, {under}{unchecked}"
 
     def _doubts_of_exactly_once(self) -> list[str]:
         """Returns why exactly-once is unknown, unless it is violated or the application has only a sink."""
