@@ -49,6 +49,7 @@ nav:
       - guides/history.md
       - guides/ci.md
       - guides/test-broker.md
+      - guides/test-faults.md
   - Reference:
       - reference/commands.md
       - reference/faults.md
@@ -61,6 +62,7 @@ nav:
       - reference/targets.md
       - reference/application.md
       - reference/python.md
+      - reference/injected-errors.md
       - reference/run-directory.md
   - Formats:
       - formats/plan.md

@@ -5,6 +5,7 @@
 
 #include "broker/base/check.h"
 #include "broker/meta/error_code.h"
+#include "broker/meta/forwarded_endpoint.h"
 #include "broker/meta/node_impl.h"
 
 namespace ordeal::meta {
@@ -60,7 +61,7 @@ env::Task<Status> Node::Impl::start() {
   raft_.emplace(std::move(raft_config), std::move(stored->raft), Random(env_.random.next()), env_.scheduler.now(),
                 switches_);
 
-  Status listening = server_.start(own_endpoint());
+  Status listening = server_.start(forwarded_endpoint(config_) == own_endpoint() ? config_.controller_endpoint : own_endpoint());
   if (!listening) co_return listening;
   connect_to_voters(raft_->voters());
   gate_.spawn(raft_loop(), "meta.raft");

@@ -2,6 +2,7 @@
 // tells to traces and to whoever looks from outside.
 #include "broker/meta/control_codec.h"
 #include "broker/meta/error_code.h"
+#include "broker/meta/forwarded_endpoint.h"
 #include "broker/meta/node_impl.h"
 
 namespace ordeal::meta {
@@ -33,7 +34,7 @@ std::int32_t error_of(raft::VoterRefusal refusal) {
 
 Endpoint Node::Impl::own_endpoint() const {
   const auto voter = config_.voters.find(config_.id);
-  return voter == config_.voters.end() ? config_.controller_endpoint : voter->second;
+  return voter == config_.voters.end() ? forwarded_endpoint(config_).value_or(config_.controller_endpoint) : voter->second;
 }
 
 void Node::Impl::connect_to(NodeId peer, const Endpoint& endpoint) {

@@ -40,6 +40,7 @@ struct Arguments {
   std::string config;
   std::vector<std::string> sets;
   std::string state;
+  std::string source;
   bool check_only = false;
 };
 
@@ -50,6 +51,7 @@ void print_usage(std::FILE* to) {
              "  --set key=value   override one setting; may be repeated\n"
              "  --check-config    validate the configuration and exit\n"
              "  --state FILE      write the state of the replicas to FILE, for scripted trials\n"
+             "  --connect-from IP connect to the other nodes from this local address\n"
              "  --unknown-keys KEY...   print the keys that name no setting, and exit\n"
              "  --make-certificates DIR HOST...   write a test CA's certificate, a broker's and a client's, and exit\n"
              "  --version\n"
@@ -61,6 +63,7 @@ std::optional<Arguments> parse_arguments(int argc, char** argv) {
   const auto words = cli::parse(argc, argv, {
       cli::text("--config", arguments.config),
       cli::text("--state", arguments.state),
+      cli::text("--connect-from", arguments.source),
       cli::flag("--check-config", arguments.check_only),
       {"--set", [&](const std::string& value) { return arguments.sets.push_back(value), ""; }},
   });
@@ -199,7 +202,7 @@ void keep_large_blocks() {
   mallopt(M_TRIM_THRESHOLD, kKeptAtTop);
 }
 
-int serve(const BrokerConfig& config, const std::string& state) {
+int serve(const BrokerConfig& config, const std::string& state, const std::string& source) {
   auto switches = make_switches(config);
   if (!switches) {
     fmt::print(stderr, "ordeal-broker: {}\n", switches.error().text);
@@ -214,6 +217,7 @@ int serve(const BrokerConfig& config, const std::string& state) {
     return kExitFailed;
   }
   real::RealEnv world(**trace, static_cast<std::size_t>(config.io_threads));
+  world.network.connect_from(source);
   if (std::ranges::any_of(config.listeners, uses_tls, &ListenerAddress::protocol)) world.disk.stop_lending_pages();
   // A failed sync or a store that may have lost writes ends the process: it must not go on serving.
   const auto fatal = [](const Error& error) {
@@ -280,5 +284,5 @@ int main(int argc, char** argv) {
     fmt::print(stderr, "ordeal-broker: these Apache Kafka settings have no effect on this broker: {}\n",
                fmt::join(idle, ", "));
   keep_large_blocks();
-  return serve(*config, arguments->state);
+  return serve(*config, arguments->state, arguments->source);
 }

@@ -178,10 +178,18 @@ class RealListener final : public env::Listener {
   Endpoint local_;
 };
 
-env::Task<Result<std::unique_ptr<env::Stream>>> connect_socket(RealScheduler* scheduler, Endpoint to, Instant deadline) {
+env::Task<Result<std::unique_ptr<env::Stream>>> connect_socket(RealScheduler* scheduler, Endpoint to, Instant deadline,
+                                                               std::string source = {}) {
   const auto where = parse(to);
   if (!where) co_return fail(where.error());
   auto socket = std::make_shared<tcp::socket>(scheduler->context());
+  if (!source.empty()) {
+    error_code unbound;
+    const tcp::endpoint from(asio::ip::make_address(source, unbound), 0);
+    if (!unbound) socket->open(from.protocol(), unbound);
+    if (!unbound) socket->bind(from, unbound);
+    if (unbound) co_return fail(from_system(unbound, "connect from " + source));
+  }
   auto expired = std::make_shared<bool>(false);
   const env::TimerId timer = deadline == kForever ? 0 : scheduler->call_at(deadline, [socket, expired] {
     error_code ignored;  // the connect below reports the abort
@@ -237,7 +245,7 @@ Result<std::unique_ptr<env::Listener>> RealNetwork::listen(Endpoint at) {
 }
 
 env::Task<Result<std::unique_ptr<env::Stream>>> RealNetwork::connect(Endpoint to, Instant deadline) {
-  if (parse(to)) return connect_socket(&scheduler_, std::move(to), deadline);
+  if (parse(to)) return connect_socket(&scheduler_, std::move(to), deadline, source_);
   return connect_by_name(&scheduler_, std::move(to), deadline);
 }
 

@@ -11,9 +11,12 @@ class RealNetwork final : public env::Network {
   explicit RealNetwork(RealScheduler& scheduler) : scheduler_(scheduler) {}
   Result<std::unique_ptr<env::Listener>> listen(Endpoint at) override;
   env::Task<Result<std::unique_ptr<env::Stream>>> connect(Endpoint to, Instant deadline) override;
+  // Connections to numeric addresses come from this one, so that a proxy can distinguish nodes on one host.
+  void connect_from(std::string address) { source_ = std::move(address); }
 
  private:
   RealScheduler& scheduler_;
+  std::string source_;
 };
 
 }  // namespace ordeal::real

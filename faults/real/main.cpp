@@ -10,6 +10,7 @@
 #include "faults/plan/encoding.h"
 #include "faults/plan/plan_file.h"
 #include "faults/real/doctor.h"
+#include "faults/real/messages/standalone.h"
 #include "faults/real/nemesis.h"
 #include "faults/real/netns.h"
 #include "faults/scenario/refusals.h"
@@ -35,6 +36,7 @@ ordeal-nemesis --read-plan FILE     validate a plan and print it as JSON; "-" re
                --origin NAME        use this file name in error messages
 ordeal-nemesis --read-scenario FILE  print a scenario as JSON, with the parts that real processes do not support
 ordeal-nemesis --draw PLAN --seed 7 --time 60s    generate the steps of a plan and print them as JSON
+ordeal-nemesis --proxy JSON         run only the message proxy, for the test broker
 )";
 
 int usage(const std::string& message) {
@@ -177,7 +179,7 @@ int main(int argc, char** argv) {
   if (argc == 1) return control();
   bool help = false, examine = false, json = false, verbs = false, faults = false, plans = false, watched = false;
   bool unsupported = false;
-  std::string show, check, read, origin, scenario, draw, time;
+  std::string show, check, read, origin, scenario, draw, time, proxy;
   std::optional<std::uint64_t> seed;
   const auto words = cli::parse(argc, argv, {
       cli::flag("-h,--help", help),
@@ -194,12 +196,14 @@ int main(int argc, char** argv) {
       cli::text("--origin", origin),
       cli::text("--read-scenario", scenario),
       cli::text("--draw", draw),
+      cli::text("--proxy", proxy),
       cli::text("--time", time),
       {"--seed", [&](const std::string& value) { return cli::number("--seed", seed.emplace()).take(value); }},
   });
   if (help) return fmt::print("{}", kHelp), 0;
   if (!words) return usage(words.error().text);
   if (examine) return doctor(json);
+  if (!proxy.empty()) return refuse(nemesis::run_standalone_proxy(proxy));
   if (faults) return list_faults();
   if (unsupported) return list_unsupported();
   if (!check.empty()) return check_plan(check, watched ? plan::Depth::protocol : plan::Depth::state, seed, time);

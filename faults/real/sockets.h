@@ -60,8 +60,14 @@ inline Fd listen_at(Place place) {
 }
 
 // Likewise; the socket is writable once it is connected.
-inline Fd begin_connect(const sockaddr_storage& at) {
+inline Fd begin_connect(const sockaddr_storage& at, std::uint32_t source_address = 0) {
   Fd socket(::socket(at.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+  if (socket && source_address != 0) {
+    const int on = 1;  // connect() then chooses the port, and can reuse one that is in TIME_WAIT
+    ::setsockopt(socket.get(), IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &on, sizeof on);
+    const sockaddr_in from = socket_address({source_address, 0});
+    if (::bind(socket.get(), reinterpret_cast<const sockaddr*>(&from), sizeof from) != 0) socket.close();
+  }
   if (socket && ::connect(socket.get(), reinterpret_cast<const sockaddr*>(&at), sizeof at) != 0 &&
       errno != EINPROGRESS) {
     socket.close();

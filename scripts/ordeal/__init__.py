@@ -9,11 +9,11 @@ from ordeal import _moved
 _moved.install()
 
 __version__ = "0.3.0"  # CMakeLists.txt and pyproject.toml read this line
-__all__ = ["Broker", "OrdealError", "Property", "Verdict", "World", "check", "command", "read", "run", "sim"]
+__all__ = ["Broker", "Fault", "FaultNotFired", "OrdealError", "Property", "Verdict", "World", "check", "command", "read", "run", "sim"]
 
 TYPE_CHECKING = False  # the command line needs neither these nor `typing`
 if TYPE_CHECKING:
-    from ordeal.api import Broker, OrdealError, Property, Verdict, World, check, command, read, run, sim
+    from ordeal.api import Broker, Fault, FaultNotFired, OrdealError, Property, Verdict, World, check, command, read, run, sim
 else:
 
     def __getattr__(name):

@@ -17,7 +17,7 @@ LAYERS = (
     "_moved errors printable capacity locks tail",
     "paths arguments confinement kafka tokens",
     "brief_help terminal checkout facts runs reports credentials",
-    "toolchain testbed cli",
+    "toolchain testbed cli interception",
     "config throwaway balance lint __main__",
     "layout api package injection situations",
     "targets fixtures",

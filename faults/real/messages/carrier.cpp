@@ -7,10 +7,12 @@
 #include <fstream>
 #include <memory>
 
+#include "broker/base/check.h"
 #include "broker/base/json.h"
 #include "faults/real/clock.h"
 #include "faults/real/messages/conversation.h"
 #include "faults/real/messages/fetch_tap.h"
+#include "faults/real/messages/inspector.h"
 #include "faults/real/netns.h"
 
 namespace ordeal::nemesis {
@@ -51,7 +53,7 @@ class Session {
     write(Side::client, now);
   }
 
-  void disarm(const std::string& rule, Instant now) { talk_.disarm(rule, now); }
+  Conversation& conversation() { return talk_; }
   Instant next(Instant now) const { return talk_.next(now); }
 
   // Both ends know; or neither needs to.
@@ -119,9 +121,9 @@ class Carrier {
   void round() {
     Instant at = now();
     std::vector<pollfd> polls{{control_, POLLIN, 0}};
-    for (const Door& door : doors_) polls.push_back({door.listener.get(), POLLIN, 0});
+    for (const Door& door : doors_) polls.push_back({door.listening ? door.listener.get() : -1, POLLIN, 0});
     Instant wake = kForever;
-    for (const auto& session : sessions_) {
+    for (const auto& [number, session] : sessions_) {
       polls.push_back(session->polled(Side::client, at));
       polls.push_back(session->polled(Side::broker, at));
       wake = std::min(wake, session->next(at));
@@ -130,15 +132,20 @@ class Carrier {
     const timespec timeout{wait / 1s, (wait % 1s).count()};
     if (::ppoll(polls.data(), polls.size(), &timeout, nullptr) < 0) return;
     at = now();
-    const std::size_t first = 1 + doors_.size();
-    for (std::size_t i = 0; i < sessions_.size(); ++i) {
-      sessions_[i]->advance(polls[first + 2 * i].revents, polls[first + 2 * i + 1].revents, at);
+    for (std::size_t i = 1 + doors_.size(); const auto& [number, session] : sessions_) {
+      session->advance(polls[i].revents, polls[i + 1].revents, at);
+      if (inspector_) inspector_->offer(number, session->conversation());
+      i += 2;
     }
     for (std::size_t i = 0; i < doors_.size(); ++i) {
       if (polls[1 + i].revents != 0) open(doors_[i]);
     }
     if (polls[0].revents != 0) obey(at);
-    std::erase_if(sessions_, [](const auto& session) { return session->over(); });
+    std::erase_if(sessions_, [this](const auto& entry) {
+      const bool over = entry.second->over();
+      if (over && inspector_) inspector_->closed(entry.first);
+      return over;
+    });
     rules_.report();
   }
 
@@ -148,22 +155,27 @@ class Carrier {
     socklen_t size = sizeof from;
     Fd client(::accept4(door.listener.get(), reinterpret_cast<sockaddr*>(&from), &size, SOCK_NONBLOCK | SOCK_CLOEXEC));
     if (!client) return;
+    const std::uint32_t source = from.sin_family == AF_INET ? from.sin_addr.s_addr : 0;
+    const auto host = hosts_.find(source);
     Fd broker;
-    {
+    if (door.netns >= 0) {
       const InNetns inside(door.netns);
       broker = begin_connect(door.broker);
+    } else {  // ACLs and connection limits depend on a client's address, which can be preserved on loopback
+      const bool preserved = host == hosts_.end() && ntohl(source) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET;
+      broker = begin_connect(stored_address(door.broker), preserved ? source : 0);
     }
     if (!broker) return reset_on_close(client);
     send_at_once(client);
     send_at_once(broker);
-    const auto host = hosts_.find(from.sin_addr.s_addr);
+    const std::uint64_t number = ++connections_;
     const std::string name = host == hosts_.end() ? "?" : host->second;
     std::optional<FetchTap> tap;
     if (name.starts_with('n') && door.broker.port != plan::listener_port(plan::ListenerClass::control)) {
-      tap.emplace(tapped_, json{{"follower", name}, {"leader", door.node}, {"connection", ++tapped_connections_}});
+      tap.emplace(tapped_, json{{"follower", name}, {"leader", door.node}, {"connection", number}});
     }
-    sessions_.push_back(
-        std::make_unique<Session>(std::move(client), std::move(broker), name, door, rules_, std::move(tap)));
+    sessions_.emplace(
+        number, std::make_unique<Session>(std::move(client), std::move(broker), name, door, rules_, std::move(tap)));
   }
 
   // A missing row would look like a violation, so the proxy exits if it cannot write one.
@@ -175,6 +187,15 @@ class Carrier {
     if (!tap_file_) ::_exit(1);
   }
 
+  // A listener that is shut down stays bound, and refuses connections as a dead broker does.
+  void listen(std::uint16_t broker_port, bool on) {
+    for (Door& door : doors_) {
+      if (door.broker.port != broker_port || std::exchange(door.listening, on) == on) continue;
+      const int result = on ? ::listen(door.listener.get(), SOMAXCONN) : ::shutdown(door.listener.get(), SHUT_RD);
+      ORDEAL_CHECK(result == 0, "a listener of node {}: {}", door.node, std::strerror(errno));
+    }
+  }
+
   void obey(Instant at) {
     std::string text(kOrderMax, '\0');
     const ssize_t got = ::recv(control_, text.data(), text.size(), 0);
@@ -182,10 +203,21 @@ class Carrier {
     text.resize(static_cast<std::size_t>(got));
     const json order = parse_json(text);
     if (order.contains("tap")) return tap(order["tap"]);
+    if (order.contains("echo")) return tell({{"event", "echo"}});
+    if (order.contains("listen")) return listen(order["listen"], order.at("on"));
+    if (order.contains("inspect_in")) {
+      inspector_.emplace(order["inspect_in"], [this](const json& event) { tell(event); });
+      return;
+    }
+    if (order.contains("resume")) {
+      const auto session = sessions_.find(order["resume"].get<std::uint64_t>());
+      if (inspector_ && session != sessions_.end()) inspector_->resume(order, session->second->conversation(), at);
+      return;
+    }
     if (order.contains("arm")) return rules_.arm(rule_from(order["arm"]));
     const std::string id = order.at("disarm");
     rules_.disarm(id);
-    for (const auto& session : sessions_) session->disarm(id, at);
+    for (const auto& [number, session] : sessions_) session->conversation().disarm(id, at);
   }
 
   void tell(const json& what) const {
@@ -199,8 +231,9 @@ class Carrier {
   MessageRules rules_{[this](const json& what) { tell(what); }};
   std::ofstream tap_file_;
   TappedTopic tapped_;
-  std::uint64_t tapped_connections_ = 0;
-  std::vector<std::unique_ptr<Session>> sessions_;
+  std::optional<Inspector> inspector_;
+  std::uint64_t connections_ = 0;
+  std::map<std::uint64_t, std::unique_ptr<Session>> sessions_;
 };
 
 }  // namespace

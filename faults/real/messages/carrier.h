@@ -1,8 +1,7 @@
 // The process that stands in front of the brokers: takes the connections that were meant for them and carries them on,
 // message by message, under the rules it is told.
 //
-// Orders and what it tells are JSON objects, one a packet, over one socket pair:
-//   {"arm": rule}   {"disarm": id}   {"tap": {"topic", "id", "file"}}   and back what MessageRules tells.
+// Commands and events are JSON objects, one per packet of a socket pair. docs/formats/nemesis.md lists them.
 #pragma once
 
 #include <map>
@@ -18,10 +17,11 @@ namespace ordeal::nemesis {
 // A listener inside a node's namespace, and the broker's own port there.
 struct Door {
   Fd listener;
-  int netns = -1;  // of the node
+  int netns = -1;  // of the node, if it has one
   std::string node;
   Place broker;
   sim::Protocol protocol = sim::Protocol::kafka;
+  bool listening = true;
 };
 
 // Until the other end of `control` is closed. `hosts`: their names by address.

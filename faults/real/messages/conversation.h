@@ -34,6 +34,8 @@ class Conversation {
   Instant next(Instant now) const;
 
   void disarm(const std::string& rule, Instant now);
+  ByteView inspect(Side from) { return lane_from(from).inspect(); }
+  void resume(Side from, Bytes message) { lane_from(from).resume(std::move(message)); }
 
  private:
   bool awaits_late_answer(Instant now) const { return now < answered_by_ && !pending_.empty(); }

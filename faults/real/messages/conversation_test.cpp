@@ -66,6 +66,26 @@ struct Wire {
   nlohmann::json last() const { return told.empty() ? nlohmann::json() : told.back(); }
 };
 
+TEST_CASE("messages are inspected whole, once and in order, and leave as they were replaced") {
+  Wire wire;
+  wire.rules.arm({.id = "f", .api = "EndTxn", .from = "", .to = "", .action = MessageAction::hold, .count = 9, .inspect = true});
+  const Bytes first = request(kEndTxn, 1), second = request(kEndTxn, 3), longer = request(kEndTxn, 1, 40);
+  const Bytes unfinished(first.begin(), first.end() - 1);
+  wire.say(Side::client, unfinished, 1);
+  CHECK(wire.talk.inspect(Side::client).empty());
+  wire.say(Side::client, Bytes{first.back()} + request(kProduce, 2) + second + unfinished);
+  CHECK(std::ranges::equal(wire.talk.inspect(Side::client), first));
+  wire.talk.disarm("f", wire.now);
+  CHECK(wire.talk.inspect(Side::client).empty());
+  CHECK(wire.heard(Side::broker).empty());
+  wire.talk.resume(Side::client, longer);
+  CHECK(wire.heard(Side::broker) == longer + request(kProduce, 2));
+  CHECK(std::ranges::equal(wire.talk.inspect(Side::client), second));
+  wire.talk.resume(Side::client, second);
+  wire.talk.ended(Side::client, wire.now);
+  CHECK(wire.heard(Side::broker) == second + unfinished);
+}
+
 TEST_CASE("a rule for one listener leaves the others alone") {
   Wire wire;
   wire.rules.arm({.id = "other", .action = MessageAction::hold, .port = 9093});

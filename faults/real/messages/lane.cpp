@@ -25,6 +25,7 @@ void Lane::end(Instant now) {
   if (std::exchange(ended_, true)) return;
   now_ = now;
   framer_.flush(*this);
+  if (apart_) queue_.back().inspection = Inspection::none;  // it will never be complete
 }
 
 // The second answer to a request that was doubled: its client has had one.
@@ -66,8 +67,9 @@ void Lane::keep(const MessageRule& rule, Touched message) {
   queue_.push_back({.bytes = {},
                     .came = now_,
                     .due = hold ? Instant{} : now_ + rule.by,
-                    .hold = hold ? rule.id : std::string(),
-                    .message = std::move(message)});
+                    .hold = hold && !rule.inspect ? rule.id : std::string(),
+                    .message = std::move(message),
+                    .inspection = rule.inspect ? Inspection::due : Inspection::none});
   ++kept_;
   apart_ = true;
 }
@@ -97,7 +99,7 @@ void Lane::end() {
 ByteView Lane::ready(Instant now) const {
   if (queue_.empty()) return {};
   const Piece& first = queue_.front();
-  if (!first.hold.empty() || first.due > now) return {};
+  if (!first.hold.empty() || first.due > now || first.inspection != Inspection::none) return {};
   return ByteView(first.bytes).subspan(first.sent);
 }
 
@@ -137,6 +139,20 @@ void Lane::release(const std::string& rule) {
   for (Piece& piece : queue_) {
     if (piece.hold == rule) piece.hold.clear();
   }
+}
+
+ByteView Lane::inspect() {
+  if (queue_.empty() || queue_.front().inspection != Inspection::due || (apart_ && queue_.size() == 1)) return {};
+  queue_.front().inspection = Inspection::begun;
+  return queue_.front().bytes;
+}
+
+void Lane::resume(Bytes message) {
+  if (queue_.empty() || queue_.front().inspection != Inspection::begun) return;  // its receiver is gone
+  Piece& first = queue_.front();
+  size_ = size_ - first.bytes.size() + message.size();
+  first.bytes = std::move(message);
+  first.inspection = Inspection::none;
 }
 
 Instant Lane::next(Instant now) const {

@@ -38,6 +38,8 @@ class Lane final : public sim::Framer::Sink {
   bool left(std::size_t bytes, Instant now, bool closed);
   void lose(Instant now);  // nothing can leave any more: what comes is read and forgotten
   void release(const std::string& rule);
+  ByteView inspect();          // returns the next message once, if it is complete and held for inspection
+  void resume(Bytes message);  // replaces that message, and releases it
 
   bool ended() const { return ended_; }
   bool empty() const { return queue_.empty(); }
@@ -50,6 +52,7 @@ class Lane final : public sim::Framer::Sink {
   static constexpr std::size_t kPlainMax = 1 << 20;
   static constexpr std::size_t kKeptMax = 64 << 20;  // so that the client's end is seen behind what waits
 
+  enum class Inspection { none, due, begun };
   struct Piece {
     Bytes bytes;
     std::size_t sent = 0;
@@ -57,6 +60,7 @@ class Lane final : public sim::Framer::Sink {
     Instant due{};     // not before
     std::string hold;  // not before this rule is gone
     Touched message;   // if a rule touched it
+    Inspection inspection = Inspection::none;
   };
 
   void begin(const sim::MessageId& message, ByteView already) override;

@@ -32,7 +32,8 @@ json to_json(const MessageRule& rule) {
           {"by", rule.by.count()},
           {"skip", rule.skip},
           {"count", rule.count},
-          {"port", rule.port}};
+          {"port", rule.port},
+          {"inspect", rule.inspect}};
 }
 
 MessageRule rule_from(const json& json) {
@@ -45,7 +46,8 @@ MessageRule rule_from(const json& json) {
           .by = Duration(json.at("by").get<std::int64_t>()),
           .skip = json.at("skip"),
           .count = json.at("count"),
-          .port = json.at("port")};
+          .port = json.at("port"),
+          .inspect = json.at("inspect")};
 }
 
 void MessageRules::arm(MessageRule rule) {

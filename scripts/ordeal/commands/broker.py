@@ -5,13 +5,16 @@ import json
 import os
 import re
 import socket
+from typing import TypeVar
 
 from ordeal.arguments import setting
 from ordeal.cli import Parser
 from ordeal.errors import OrdealError, usage
 from ordeal.terminal import Terminal
-from ordeal.throwaway.cluster import Broker
+from ordeal.throwaway.cluster import Cluster
 from ordeal.throwaway.foreground import serve
+
+Kind = TypeVar("Kind", bound=Cluster)
 
 
 def parser() -> Parser:
@@ -63,6 +66,8 @@ def parser() -> Parser:
     )
     p.add_argument("--acls", action="store_true", help="enforce ACLs; the first user is the super user")
     p.add_argument("--metrics-port", type=int, metavar="N", help="serve /metrics and /health from this port on (0 picks free ports)")
+    text = "accept faults over HTTP, on loopback unless an address is given (0 picks a free port); see docs/guides/test-faults.md"
+    p.add_argument("--control", nargs="?", const="0", metavar="[ADDRESS:]PORT", help=text)
     p.add_argument("--client-config", metavar="FILE", help="with --health: the TLS and SASL settings of a Java or librdkafka client")
     p.add_argument(
         "--health",
@@ -79,7 +84,18 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
         return _health(arguments, topics)
     if arguments.client_config:
         raise usage("--client-config needs --health")
-    broker = Broker(
+    if arguments.control is None:
+        serve(_configured(Cluster, arguments, topics), arguments.json)
+    else:
+        from ordeal.throwaway import broker, control  # these imports would delay every start
+
+        controlled = _configured(broker.Broker, arguments, topics)
+        serve(controlled, arguments.json, control=control.serving(controlled, arguments.control))
+    return 0
+
+
+def _configured(kind: type[Kind], arguments: argparse.Namespace, topics: dict[str, int]) -> Kind:
+    return kind(
         arguments.nodes,
         port=arguments.port,
         host=arguments.host,
@@ -91,9 +107,8 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
         users=dict(map(_user, arguments.user)),
         acls=arguments.acls,
         metrics_port=arguments.metrics_port,
+        proxy=arguments.control is not None,
     )
-    serve(broker, arguments.json)
-    return 0
 
 
 def _health(arguments: argparse.Namespace, topics: dict[str, int]) -> int:

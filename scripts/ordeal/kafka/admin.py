@@ -1,7 +1,9 @@
 """A small admin client: sends single requests, discovers brokers, creates topics and checks a cluster's health."""
 
 import contextlib
+import functools
 import socket
+import struct
 import time
 from collections.abc import Callable, Collection, Mapping
 
@@ -15,6 +17,7 @@ from ordeal.kafka.security import LoginFailed
 Endpoint = tuple[str, int]
 Dial = Callable[[Endpoint, float], socket.socket]
 TIMEOUT_S, DISCOVERY_S, HEALTH_S = 30, 10, 3
+COORDINATOR_TOPICS = ("__consumer_offsets", "__transaction_state")  # by the key type of FindCoordinator
 BAD_REQUESTS = (17, 37, 38, 40, 42, 44)  # name, partitions, replicas, settings, request, policy
 
 
@@ -40,6 +43,12 @@ def endpoints(text: str | None) -> list[tuple[str, int]]:
             raise usage(f"--bootstrap {part.strip()}: not host:port")
         found.append((host.strip("[]"), int(port)))
     return found
+
+
+def coordinator_partition(key: str, partitions: int) -> int:
+    """Kafka takes Java's String.hashCode(), which is defined on UTF-16."""
+    java_hash = functools.reduce(lambda value, unit: (31 * value + unit[0]) % 2**32, struct.iter_unpack(">H", key.encode("utf-16-be")), 0)
+    return min(java_hash, 2**32 - java_hash) % 2**31 % partitions
 
 
 def address_text(at: Endpoint) -> str:

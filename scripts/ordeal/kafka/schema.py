@@ -54,6 +54,7 @@ class Field:
     tagged: Range = NONE
     tag: int = -1
     default: str = ""
+    entity: str = ""  # such as topicName
     fields: list["Field"] = field(default_factory=list)
 
     @property
@@ -100,7 +101,9 @@ def _field(line: str) -> Field:
             found.tag = int(value)
         elif option == "default":
             found.default = value
-        elif option not in ("is", "key"):  # informational: the entity type, and whether the field is a map key
+        elif option == "is":
+            found.entity = value
+        elif option != "key":  # informational: whether the field is a map key
             raise ValueError(f"{word} is not a field option")
     return found
 

@@ -11,7 +11,7 @@ from concurrent.futures import Future, ThreadPoolExecutor
 from dataclasses import dataclass
 from typing import NamedTuple, TypeVar
 
-from ordeal.kafka import codec
+from ordeal.kafka import admin, codec
 from ordeal.kafka.error_codes import RETRIABLE, Error, first_error, name_of
 from ordeal.situations.cluster import Cluster, Partition
 from ordeal.situations.outcomes import NotReached, NoValidResponse, Unsupported, Violation, require
@@ -194,11 +194,10 @@ class Episode:
     def partition_of(self, of: Partition | Coordinator) -> Partition:
         if isinstance(of, Partition):
             return of
-        topic = ("__consumer_offsets", "__transaction_state")[of.key_type]
+        topic = admin.COORDINATOR_TOPICS[of.key_type]
         if not (count := len(self.cluster.partitions(topic, refresh=False))):
             raise NotReached(f"the brokers do not list {topic}")
-        java_hash = functools.reduce(lambda value, char: (31 * value + ord(char)) % 2**32, of.key, 0)
-        return Partition(topic, min(java_hash, 2**32 - java_hash) % 2**31 % count)
+        return Partition(topic, admin.coordinator_partition(of.key, count))
 
     def vary(self, *candidates: Partition | Coordinator) -> None:
         """Marks a point where a failover must make no difference."""

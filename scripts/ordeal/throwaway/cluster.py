@@ -6,30 +6,27 @@ import fcntl
 import ipaddress
 import os
 import re
-import select
 import shutil
 import socket
-import subprocess
-import time
 from collections.abc import Mapping
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Self
 
 from ordeal import paths
-from ordeal.errors import USAGE, OrdealError, usage
+from ordeal.errors import OrdealError, usage
+from ordeal.throwaway.nodes import Nodes
 
 if TYPE_CHECKING:
     from ordeal.credentials import Credentials
+    from ordeal.interception.proxy import Proxy
 
 SECRET_KEY = re.compile(r"password|jaas|secret|keystore\.key")
 NODES_MAX, VOTERS_MAX = 7, 5
-START_S = STOP_S = 60
 CLUSTER_ID = "ordeal-throwaway"
 # These settings are controlled by an option and cannot be given with --set.
 DECIDED = {"node.id": "--nodes", "broker.id": "--nodes", "controller.quorum.voters": "--nodes", "listeners": "--host and --port",
            "advertised.listeners": "--advertise", "log.dirs": "--data", "log.dir": "--data"}  # fmt: skip
-# This watchdog reads the brokers' process ids until its input closes. If this process dies, it kills the brokers and deletes their data.
-WATCHDOG = 'while read -r pid; do set -- "$@" "$pid"; done; kill -KILL "$@"; [ -z "$0" ] || { sleep 1; rm -rf -- "$0"; }'
+SOURCE_PREFIX = "127.77.2."  # the proxy recognizes a node by the address from which it connects
 
 
 def address(host: str, port: int) -> str:
@@ -48,14 +45,21 @@ def _escaped(text: str) -> str:
     return text.replace("\\", "\\\\").replace("\n", "\\n").replace("\r", "\\r")
 
 
-class Broker:
-    """A disposable cluster: `with Broker(topics={"orders": 3}) as broker: ... broker.bootstrap ...`
+def _listed(listeners: Mapping[str, tuple[str, int]]) -> str:
+    return ",".join(f"{name}://{address(*at)}" for name, at in listeners.items())
+
+
+class Cluster:
+    """Configures, starts and stops the nodes.
 
     `port` is the first node's port, and the others use the following ports; 0 picks free ports. `data` is a directory that persists,
     and whose data is served again on the next start.
 
     `tls` generates certificates, and `users` (passwords by name) enables SASL. With `acls`, only the first user has any rights at first.
     `librdkafka_config` and `java_config` have the settings with which a client connects.
+
+    `proxy` puts the message proxy in front of the nodes, unless they use TLS. By default it is used where it can preserve the addresses
+    of clients, which is on IPv4 loopback.
     """
 
     def __init__(
@@ -72,6 +76,7 @@ class Broker:
         users: Mapping[str, str] | None = None,
         acls: bool = False,
         metrics_port: int | None = None,
+        proxy: bool | None = None,
     ) -> None:
         if not 1 <= nodes <= NODES_MAX:
             raise usage(f"--nodes must be 1 to {NODES_MAX}")
@@ -91,16 +96,21 @@ class Broker:
         self._name, self._named_port = _advertised(advertise) if advertise else ("", 0)
         self._host = host.strip("[]") or ("::1" if self._name == "::1" else "127.0.0.1")
         self._port, self._data = port, None if data is None else Path(data).resolve()
-        self._children: list[subprocess.Popen[bytes]] = []
-        self._local: list[tuple[str, int]] = []  # the local addresses, which can differ from the advertised ones
+        is_encrypted = tls or any("ssl.keystore" in key for key in self._settings)
+        self._uses_proxy = not is_encrypted and (self._host in ("127.0.0.1", "localhost") if proxy is None else proxy)
+        self._nodes: Nodes | None = None
+        self._proxy: Proxy | None = None
+        self._proxied: list[tuple[socket.socket, int, int, bool]] = []  # the fields of the proxy's listeners
+        self._local: list[tuple[str, int]] = []  # where the nodes themselves listen for clients
         self._cleanup = contextlib.ExitStack()
+        self._scratch = contextlib.ExitStack()  # it is closed after the proxy, and before the directory is deleted
         self.nodes = nodes
         self.bootstrap = ""
         self.folder = Path()
         self.credentials: Credentials | None = None
         self.metrics: list[str] = []  # the URL of each node's metrics
 
-    def __enter__(self) -> "Broker":
+    def __enter__(self) -> Self:
         return self.start()
 
     def __exit__(self, *_: object) -> None:
@@ -108,7 +118,7 @@ class Broker:
 
     @property
     def pids(self) -> list[int]:
-        return [child.pid for child in self._children]
+        return [child.pid for child in self._nodes.latest.values()] if self._nodes else []
 
     @property
     def librdkafka_config(self) -> dict[str, str]:
@@ -118,21 +128,22 @@ class Broker:
     def java_config(self) -> dict[str, str]:
         return {"bootstrap.servers": self.bootstrap} | (self.credentials.client.java() if self.credentials else {})
 
-    def start(self) -> "Broker":
+    def start(self) -> Self:
         """Returns when every node serves and every topic has its leaders."""
-        if self._children:
+        if self._nodes:
             raise usage("this broker is already running", "stop() it first")
         if not paths.prebuilt():
             from ordeal.terminal import Terminal
             from ordeal.toolchain import build
 
-            build.ensure(Terminal(json_mode=True), ("ordeal-broker",))
+            build.ensure(Terminal(json_mode=True), ("ordeal-broker", *["ordeal-nemesis"] * self._uses_proxy))
         try:
-            with contextlib.ExitStack() as ports:
-                places = self._places(ports)
-                self._acquire_directory()
-                self._spawn(places)
-                self._await_ready()
+            places = self._places(self._cleanup)  # the ports stay reserved for restarts
+            self._acquire_directory()
+            self._cleanup.enter_context(self._scratch)
+            if self._uses_proxy:
+                self._start_proxy()
+            self._spawn(places)
             if self._topics or self.nodes > 1:
                 self.create_topics(self._topics)
         except BaseException:
@@ -141,6 +152,7 @@ class Broker:
         return self
 
     def stop(self) -> None:
+        self._nodes, self._proxy, self._proxied = None, None, []
         self._cleanup.close()
 
     def create_topics(self, topics: Mapping[str, int]) -> None:
@@ -150,25 +162,27 @@ class Broker:
         """
         from ordeal.kafka import admin
 
-        if not self._children:
-            raise usage("this broker is not running", "start() it first")
-        dial = self.credentials.client.dial if self.credentials else socket.create_connection
-        admin.await_served(self._local, (), dial)
-        admin.create_topics(self._local[0], topics, dial)
-        admin.await_served(self._local, topics, dial)
+        self._running()
+        admin.await_served(self._local, (), self._dial)
+        admin.create_topics(self._local[0], topics, self._dial)
+        admin.await_served(self._local, topics, self._dial)
 
     def wait(self) -> None:
-        """Blocks until interrupted. Raises if a node exits."""
-        outputs = {child.stdout.fileno(): node for node, child in enumerate(self._children, 1) if child.stdout}
-        while True:
-            for output in select.select(list(outputs), [], [])[0]:
-                if not os.read(output, 4096):
-                    raise self._ended(outputs[output])
+        """Blocks until interrupted. Raises if a node exits by itself."""
+        self._running().wait()
+
+    def _behind_proxy(self, node: int, at: tuple[str, int], is_control: bool = False) -> tuple[str, int]:
+        """Returns where the node listens for the connections to this address."""
+        if not self._uses_proxy:
+            return at
+        bound, own = _bind(self._cleanup, *at), _reserve(self._cleanup, "127.0.0.1", 0)
+        bound.setblocking(False)
+        self._proxied.append((bound, node, own[1], is_control))
+        return own
 
     def _places(self, ports: contextlib.ExitStack) -> list[dict[str, object]]:
         """Returns the settings that give each node its id and addresses."""
         clients = [_reserve(ports, self._host, self._port and self._port + n) for n in range(self.nodes)]
-        inner = [[address(*_reserve(ports, "127.0.0.1", 0)) for _ in range(2)] for _ in clients]
         everywhere = ipaddress.ip_address(clients[0][0]).is_unspecified
         self._local = [(("::1" if ":" in host else "127.0.0.1") if everywhere else host, port) for host, port in clients]
         name = self._name or ("localhost" if everywhere else self._host)
@@ -177,17 +191,18 @@ class Broker:
         first = self._metrics_port
         metrics = [] if first is None else [_reserve(ports, self._host, first and first + n) for n in range(self.nodes)]
         self.metrics = [f"http://{address(self._local[0][0], port)}/metrics" for _, port in metrics]
-        voters = ",".join(f"{n}@{controller}" for n, (_, controller) in enumerate(inner[:VOTERS_MAX], 1))
-        return [
-            {
-                "node.id": n + 1,
-                "listeners": f"CLIENT://{address(*clients[n])},REPLICATION://{inner[n][0]},CONTROLLER://{inner[n][1]}",
-                "advertised.listeners": f"CLIENT://{advertised[n]}",
-                "controller.quorum.voters": voters,
-            }
-            | ({"ordeal.metrics.listener": address(*metrics[n])} if metrics else {})
-            for n in range(self.nodes)
-        ]
+        inner = [{name: _reserve(ports, "127.0.0.1", 0) for name in ("REPLICATION", "CONTROLLER")} for _ in clients]
+        voters = ",".join(f"{n}@{address(*one['CONTROLLER'])}" for n, one in enumerate(inner[:VOTERS_MAX], 1))
+        places: list[dict[str, object]] = []
+        for n in range(self.nodes):
+            own = {name: self._behind_proxy(n + 1, at, name == "CONTROLLER") for name, at in ({"CLIENT": clients[n]} | inner[n]).items()}
+            listeners = {"listeners": _listed(own), "advertised.listeners": f"CLIENT://{advertised[n]}"}
+            if self._uses_proxy:
+                self._local[n] = own["CLIENT"]
+                listeners["advertised.listeners"] += f",{_listed(inner[n])}"
+            listeners |= {"ordeal.metrics.listener": address(*metrics[n])} if metrics else {}
+            places.append({"node.id": n + 1, "controller.quorum.voters": voters, **listeners})
+        return places
 
     def _for_tests(self) -> dict[str, object]:
         return {
@@ -237,65 +252,48 @@ class Broker:
             _refuse_foreign_files(self.folder / f"node-{node}")
 
     def _spawn(self, places: list[dict[str, object]]) -> None:
-        command = ["/bin/sh", "-c", WATCHDOG, "" if self._data else str(self.folder)]
-        quiet = subprocess.DEVNULL
-        watchdog = subprocess.Popen(command, bufsize=0, stdin=subprocess.PIPE, stdout=quiet, stderr=quiet, start_new_session=True)
-        self._cleanup.enter_context(watchdog)
-        self._cleanup.callback(watchdog.kill)
-        self._cleanup.callback(self._end_nodes)
-        assert watchdog.stdin
         secrets = {key: value for key, value in self._settings.items() if SECRET_KEY.search(key)}  # these stay off the command line
         sets = [f"--set={key}={value}" for key, value in self._settings.items() if key not in secrets]
         common = self._for_tests() | self._security_settings() | secrets
+        commands = {}
         for node, place in enumerate(places, 1):
             data = self.folder / f"node-{node}"
             settings = common | place | {"log.dirs": data}
             file = data.with_suffix(".properties")
             file.touch(mode=0o600)
             file.write_text("".join(f"{key}={_escaped(str(value))}\n" for key, value in settings.items()), encoding="utf-8")
-            with open(data.with_suffix(".log"), "wb") as log:
-                command = [str(paths.binary("ordeal-broker")), "--config", str(file), *sets]
-                self._children.append(subprocess.Popen(command, stdin=quiet, stdout=subprocess.PIPE, stderr=log, start_new_session=True))
-            watchdog.stdin.write(b"%d\n" % self._children[-1].pid)
+            source = [f"--connect-from={SOURCE_PREFIX}{node}"] * bool(self._proxied and self.nodes > 1)
+            commands[node] = [str(paths.binary("ordeal-broker")), "--config", str(file), *source, *sets]
+        self._nodes = self._cleanup.enter_context(contextlib.closing(Nodes(self.folder, not self._data, commands)))
+        for node in commands:
+            self._nodes.spawn(node)
+        self._nodes.await_ready(*commands)
+        self._listen(True, *commands)
 
-    def _await_ready(self) -> None:
-        """Waits for each broker's only line on standard output, which reports that it is ready."""
-        waiting = {child.stdout.fileno(): node for node, child in enumerate(self._children, 1) if child.stdout}
-        poll, until = select.poll(), time.monotonic() + START_S
-        for output in waiting:
-            poll.register(output, select.POLLIN)
-        while waiting:
-            if not (events := poll.poll(max(0, until - time.monotonic()) * 1000)):
-                late = min(waiting.values())
-                raise OrdealError(f"broker {late} was not ready within {START_S} s", detail="\n".join(self._log(late)))
-            for output, _ in events:
-                node = waiting.pop(output)
-                poll.unregister(output)
-                if not os.read(output, 4096):
-                    raise self._ended(node)
+    def _start_proxy(self) -> None:
+        from ordeal.interception.proxy import Listener, Proxy
 
-    def _log(self, node: int) -> list[str]:
-        return (self.folder / f"node-{node}.log").read_text(errors="replace").splitlines()[-20:]
+        listeners = [Listener(*fields) for fields in self._proxied]
+        self._proxy = Proxy(listeners, {f"{SOURCE_PREFIX}{node}": str(node) for node in range(1, self.nodes + 1)})
+        self._cleanup.callback(self._proxy.close)
+        for listener in listeners:
+            listener.bound.close()  # so that connections are refused if the proxy dies
+            if ("127.0.0.1", listener.port) not in self._local:  # clients must wait until the nodes are ready
+                self._proxy.send(listen=listener.port, on=True)
 
-    def _ended(self, node: int) -> OrdealError:
-        code, log = self._children[node - 1].wait(), "\n".join(self._log(node))
-        if code == USAGE:
-            return usage(log.removeprefix("ordeal-broker: "), "docs/broker/settings.md lists the supported settings")
-        return OrdealError(f"broker {node} exited with {f'signal {-code}' if code < 0 else f'code {code}'}", detail=log)
+    def _listen(self, on: bool, *nodes: int) -> None:
+        if self._proxy:
+            for port in (port for _, node, port, _ in self._proxied if node in nodes):
+                self._proxy.send(listen=port, on=on)
+            self._proxy.flush()
 
-    def _end_nodes(self) -> None:
-        children, self._children = self._children, []
-        try:
-            if self._data:  # temporary data needs no clean shutdown
-                for child in children:
-                    child.terminate()
-                with contextlib.suppress(subprocess.TimeoutExpired):  # acknowledged writes are already on disk
-                    for child in children:
-                        child.wait(STOP_S)
-        finally:
-            for child in children:
-                with child:
-                    child.kill()
+    def _running(self) -> Nodes:
+        if not self._nodes:
+            raise usage("this broker is not running", "start() it first")
+        return self._nodes
+
+    def _dial(self, at: tuple[str, int], timeout_s: float) -> socket.socket:
+        return (self.credentials.client.dial if self.credentials else socket.create_connection)(at, timeout_s)
 
 
 def _refuse_foreign_files(data: Path) -> None:
@@ -311,6 +309,11 @@ def _refuse_foreign_files(data: Path) -> None:
 
 
 def _reserve(cleanup: contextlib.ExitStack, host: str, port: int) -> tuple[str, int]:
+    bound, port = _bind(cleanup, host, port).getsockname()[:2]
+    return bound, port
+
+
+def _bind(cleanup: contextlib.ExitStack, host: str, port: int) -> socket.socket:
     """Binds the port without listening. The broker can still bind it, and the kernel does not assign it to another socket."""
     try:
         family, _, _, _, where = min(socket.getaddrinfo(host.encode(), port, type=socket.SOCK_STREAM))  # IPv4 first
@@ -324,5 +327,4 @@ def _reserve(cleanup: contextlib.ExitStack, host: str, port: int) -> tuple[str, 
         raise usage(
             f"--host {host}: {error.strerror}", "use an address of this machine; --advertise sets the address that clients connect to"
         ) from error
-    bound, port = sock.getsockname()[:2]
-    return bound, port
+    return sock

@@ -11,10 +11,13 @@ from dataclasses import dataclass
 from ordeal import paths
 from ordeal.errors import OrdealError, usage
 from ordeal.printable import error_text
-from ordeal.throwaway.cluster import DECIDED, Broker
+from ordeal.throwaway import control
+from ordeal.throwaway.broker import Broker
+from ordeal.throwaway.cluster import DECIDED
 from ordeal.throwaway.foreground import serve
 
 AWAITED = "Transitioning from RECOVERY to RUNNING"  # Testcontainers waits for this log line
+CONTROL = "ORDEAL_CONTROL"  # the value of --control
 WIRING = (
     "process.roles",
     "listener.security.protocol.map",
@@ -54,11 +57,13 @@ class Listener:
 class ImageBroker(Broker):
     """The first listener becomes CLIENT, and the others keep their names. The node reaches itself through private listeners."""
 
-    def __init__(self, listeners: Mapping[str, Listener], data: str | None, settings: Mapping[str, str]) -> None:
+    def __init__(self, listeners: Mapping[str, Listener], data: str | None, settings: Mapping[str, str], proxy: bool) -> None:
         (name, self._first), *others = listeners.items()
         renamed = {key.replace(f"listener.name.{name.lower()}.", "listener.name.client."): value for key, value in settings.items()}
         self._super_users = renamed.pop("super.users", "")
-        super().__init__(host=self._first.host, port=self._first.port, advertise=self._first.advertised, data=data, settings=renamed)
+        super().__init__(
+            host=self._first.host, port=self._first.port, advertise=self._first.advertised, data=data, settings=renamed, proxy=proxy
+        )
         self._others = dict(others)
 
     def _places(self, ports: contextlib.ExitStack) -> list[dict[str, object]]:
@@ -101,14 +106,17 @@ def broker_of(environment: Mapping[str, str]) -> Broker:
     if cluster := environment.get("CLUSTER_ID"):
         settings["cluster.id"] = cluster
     listeners = {name: Listener(hosts[name], int(ports[name]), protocols.get(name, name), advertised.get(name, "")) for name in names}
-    return ImageBroker(listeners, given.get("log.dirs"), settings)
+    return ImageBroker(listeners, given.get("log.dirs"), settings, CONTROL in environment)
 
 
 if __name__ == "__main__":
     try:
         ignored = unknown_variables(os.environ)
         warnings = "".join(f"\nwarning: {name} names no setting and is ignored" for name in ignored)
-        serve(broker_of({name: value for name, value in os.environ.items() if name not in ignored}), more=f"{warnings}\n{AWAITED}")
+        broker = broker_of({name: value for name, value in os.environ.items() if name not in ignored})
+        serve(
+            broker, more=f"{warnings}\n{AWAITED}", control=control.serving(broker, os.environ[CONTROL]) if CONTROL in os.environ else None
+        )
     except OrdealError as error:
         sys.stderr.write(error_text(error.message, detail=error.detail))
         sys.exit(error.code)

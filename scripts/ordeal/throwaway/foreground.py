@@ -4,17 +4,20 @@ import contextlib
 import json
 import signal
 
-from ordeal.throwaway.cluster import Broker
+from ordeal.throwaway.cluster import Cluster
 
 STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
 
-def serve(broker: Broker, as_json: bool = False, more: str = "") -> None:
+def serve(broker: Cluster, as_json: bool = False, more: str = "", control: contextlib.AbstractContextManager[str] | None = None) -> None:
     for number in STOP_SIGNALS:
         if number != signal.SIGHUP or signal.getsignal(number) != signal.SIG_IGN:  # as under nohup
             signal.signal(number, _interrupt)
-    with broker, contextlib.suppress(KeyboardInterrupt):
+    with broker, control or contextlib.nullcontext("") as url, contextlib.suppress(KeyboardInterrupt):
         facts = {"ready": True, "bootstrap": broker.bootstrap, "data": str(broker.folder), "pids": broker.pids}
+        if url:
+            facts["control"] = url
+            more = f"\ncontrol {url}{more}"
         if broker.metrics:
             facts["metrics"] = broker.metrics
             more += "".join(f"\nmetrics {url}" for url in broker.metrics)

@@ -8,7 +8,7 @@ from harness import until
 
 from ordeal.kafka import admin, codec, schema
 from ordeal.kafka.connection import Connection
-from ordeal.throwaway.cluster import Broker
+from ordeal.throwaway.broker import Broker
 
 ACCEPT = 1
 

@@ -21,7 +21,8 @@ RUNNER = "scripts/tests/test_runner.py"
 # The tests of these directories are located elsewhere.
 ELSEWHERE = {
     "scripts/ordeal": ("scripts/tests",),
-    "scripts/ordeal/throwaway": ("scripts/trials/package/test_throwaway.py",),
+    "scripts/ordeal/throwaway": ("scripts/trials/package/test_throwaway.py", "scripts/trials/package/test_node_faults.py"),
+    "scripts/ordeal/interception": ("scripts/trials/package/test_request_faults.py",),
     "scripts/ordeal/package": ("scripts/trials/package/test_wheel.py",),
     "scripts/ordeal/api.py": ("scripts/trials/package/test_api.py",),
     "reports": ("scripts/tests/test_reports.py", "scripts/tests/browser"),

@@ -21,7 +21,7 @@ SUBJECTS = {
     "*/clients/* */tools/* */conform/*": "broker/server/ broker/coord/ broker/wire/",
     "*/kafka/*": f"{PYTHON}targets/ scripts/kafka/ workloads/watch/",
     "*/compose/* *target* *external* *partial*": f"compose/ {PYTHON}targets/ {PYTHON}testbed/ {PYTHON}injection/",
-    "*/package/*": f"pyproject.toml {PYTHON}package/ {PYTHON}throwaway/ {PYTHON}api.py",
+    "*/package/*": f"pyproject.toml {PYTHON}package/ {PYTHON}throwaway/ {PYTHON}interception/ {PYTHON}api.py",
     "*/browser/*": "reports/",
     "*_app*": f"{PYTHON}app/ workloads/app/ docs/examples/app/",
     "*adapter*": "workloads/adapter/",

@@ -1,0 +1,204 @@
+"""The test broker's faults of single requests, as clients see them."""
+
+import contextlib
+import itertools
+import os
+import random
+import socket
+
+import pytest
+from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition
+from harness import until
+
+from ordeal import Broker, FaultNotFired, OrdealError
+from ordeal.interception import possible_errors
+from ordeal.interception.faults import NAMED_IN_RESPONSE
+from ordeal.interception.messages import Request
+from ordeal.interception.refusals import Refusal
+from ordeal.kafka import admin, codec, schema
+from ordeal.kafka.connection import Connection, Disconnected, header, offered_apis
+from ordeal.kafka.error_codes import Error, first_error
+from ordeal.kafka.primitives import ZERO_ID, Malformed
+from ordeal.situations.clients.logs import batch_of
+
+WAIT_S = 60
+
+
+@pytest.fixture
+def broker(built):
+    with Broker(topics={"a": 1, "b": 1}) as started:
+        yield started
+
+
+def call(broker, api, version, request):
+    return admin.call(admin.endpoints(broker.bootstrap)[0], api, version, request)
+
+
+def connect(broker):
+    return contextlib.closing(Connection(socket.create_connection(admin.endpoints(broker.bootstrap)[0])))
+
+
+def produce(connection, *topics, acks=-1):
+    data = [{"Name": topic, "PartitionData": [{"Records": batch_of({"k": "v"})}]} for topic in topics]
+    api = schema.find("Produce")
+    connection.send(api, 9, codec.encode(api.request, 9, {"Acks": acks, "TimeoutMs": 30_000, "TopicData": data}))
+
+
+def end_of(broker, topic):
+    response = call(broker, "ListOffsets", 1, {"ReplicaId": -1, "Topics": [{"Name": topic, "Partitions": [{"Timestamp": -1}]}]})
+    return response["Topics"][0]["Partitions"][0]["Offset"]
+
+
+def write(broker, value=b"v", **settings):
+    producer, errors = Producer(broker.librdkafka_config | {key.replace("_", "."): one for key, one in settings.items()}), []
+    producer.produce("a", value, on_delivery=lambda error, _: errors.append(error and error.code()))
+    assert producer.flush(WAIT_S) == 0
+    return errors[0]
+
+
+def filled(fields, topic_id):
+    """Returns a request with one element in each list."""
+    known = {"string": "a", "uuid": topic_id, "records": batch_of({"k": "v"}) | {"ProducerId": 1}}
+    request = {}
+    for field in (one for one in fields if one.tag < 0 and one.name != "ForgottenTopicsData"):
+        value = filled(field.fields, topic_id) if field.fields else known.get(field.element, codec.default(field) or 0)
+        request[field.name] = "" if field.type == "bytes" else [value] if field.type != field.element else value
+    return request | ({"Acks": -1} if "Acks" in request else {})
+
+
+@pytest.mark.parametrize("name", possible_errors.BY_API)
+def test_every_error_and_every_version_gets_a_valid_response(broker, name):
+    api, errors = schema.find(name), " ".join(possible_errors.BY_API[name]).split()
+    offered = offered_apis(lambda: socket.create_connection(admin.endpoints(broker.bootstrap)[0]), "it")[api.key]
+    versions = [one for one in api.versions if one in offered and (name != "AddPartitionsToTxn" or one < 4)]
+    request = filled(api.request.fields, call(broker, "Metadata", 12, {"Topics": [{"Name": "a"}]})["Topics"][0]["TopicId"])
+    for version, error in {*itertools.product(versions, errors[:1]), *itertools.product(versions[-1:], errors)}:
+        with broker.fail(name, error):
+            assert first_error(call(broker, name, version, request)) == Error[error], version
+
+
+def test_an_old_version_gets_the_error_that_it_knows(broker):
+    with broker.fail("EndTxn", "PRODUCER_FENCED", times=2):
+        assert [first_error(call(broker, "EndTxn", one, {})) for one in (1, 2)] == [Error.INVALID_PRODUCER_EPOCH, Error.PRODUCER_FENCED]
+
+
+def test_a_refused_commit_is_not_stored(broker):
+    with contextlib.closing(Consumer(broker.librdkafka_config | {"group.id": "g"})) as consumer:
+        consumer.commit(offsets=[TopicPartition("a", 0, 1)], asynchronous=False)
+        with broker.fail("OffsetCommit", error="REBALANCE_IN_PROGRESS") as fault, pytest.raises(KafkaException, match="REBALANCE_IN"):
+            consumer.commit(offsets=[TopicPartition("a", 0, 2)], asynchronous=False)
+        assert fault.requests[0]["GroupId"] == "g" and consumer.committed([TopicPartition("a", 0)], WAIT_S)[0].offset == 1
+
+
+@pytest.mark.parametrize(("idempotent", "records"), [(False, 2), (True, 1)])
+@pytest.mark.parametrize("lost", [False, True])
+def test_the_retry_of_an_applied_write_is_a_duplicate_without_idempotence(broker, lost, idempotent, records):
+    with broker.lose_response("Produce", topic="a") if lost else broker.fail("Produce", "REQUEST_TIMED_OUT", applied=True):
+        assert write(broker, os.urandom(900_000), enable_idempotence=idempotent) is None
+    assert end_of(broker, "a") == records
+
+
+def test_refusals_keep_their_place_among_pipelined_responses_and_spare_other_topics(broker):
+    with connect(broker) as connection, broker.fail("Produce", "MESSAGE_TOO_LARGE", topic="a", times=2):
+        for topics in ("b", "ab", "a", "a"):
+            produce(connection, *topics)
+        errors = [{one["Name"]: first_error(one) for one in connection.receive(WAIT_S)["Responses"]} for _ in range(4)]
+    assert errors == [{"b": 0}, {"a": 10, "b": 0}, {"a": 10}, {"a": 0}] and (end_of(broker, "a"), end_of(broker, "b")) == (1, 2)
+
+
+def test_a_write_without_acknowledgement_is_refused_by_a_reset(broker):
+    with connect(broker) as connection, broker.fail("Produce", "MESSAGE_TOO_LARGE"), pytest.raises(Disconnected):
+        produce(connection, "a", acks=0)
+        connection.receive(WAIT_S)
+    assert end_of(broker, "a") == 0
+
+
+@pytest.mark.parametrize("applied", [False, True])
+def test_a_held_request_outlives_its_client(broker, applied):
+    with broker.hold("Produce", applied=applied) as fault, connect(broker) as connection:
+        produce(connection, "a")
+        fault.wait()
+        assert end_of(broker, "a") == int(applied)
+    until(lambda: end_of(broker, "a") == 1, WAIT_S, "the record is written")
+
+
+def test_a_delay_ends_by_itself_and_releases_no_other_request(broker):
+    with connect(broker) as connection, broker.hold("Produce", topic="b") as held:
+        with broker.delay("Produce", 0.05, topic="a"), broker.expect("Produce") as written:
+            produce(connection, "a")
+            produce(connection, "b")
+            written.wait()
+            held.wait()
+        assert (end_of(broker, "a"), end_of(broker, "b")) == (1, 0)
+
+
+def test_a_fetch_is_selected_by_the_id_of_its_topic(broker):
+    write(broker)
+    consumer = Consumer(broker.librdkafka_config | {"group.id": "g"})
+    with contextlib.closing(consumer), broker.fail("Fetch", "TOPIC_AUTHORIZATION_FAILED", topic="a") as fault:
+        consumer.assign([TopicPartition("a", 0, 0)])
+        assert consumer.poll(WAIT_S).error().code() == KafkaError.TOPIC_AUTHORIZATION_FAILED
+        assert consumer.poll(WAIT_S).value() == b"v" and "TopicId" in fault.requests[0]["Topics"][0]
+
+
+@pytest.mark.parametrize(
+    ("arguments", "reason"),
+    [
+        ({"error": "MESSAGE_TOO_LARGE", "topic": "b"}, "a request for a"),
+        ({"error": "MESSAGE_TOO_LARGE", "client": "other"}, "of the client 'mine'"),
+        ({"error": "NOT_ENOUGH_REPLICAS"}, "cannot get this error"),
+        ({"error": "OUT_OF_ORDER_SEQUENCE_NUMBER"}, "cannot get this error"),
+    ],
+)
+def test_a_fault_that_never_fired_fails_the_test(broker, arguments, reason):
+    with pytest.raises(FaultNotFired, match=reason), broker.fail("Produce", **arguments):
+        assert write(broker, client_id="mine", acks=1) is None
+
+
+def test_only_the_response_to_an_applied_request_is_lost(broker):
+    with connect(broker) as connection, pytest.raises(FaultNotFired, match="UNKNOWN_TOPIC"), broker.lose_response("Produce"):
+        produce(connection, "absent")
+        assert first_error(connection.receive(WAIT_S))
+
+
+def test_a_malformed_request_reaches_the_broker(broker):
+    with broker.fail("Produce", "MESSAGE_TOO_LARGE"):
+        with connect(broker) as connection, pytest.raises(Disconnected):
+            connection.send(schema.find("Produce"), 9, b"\xff" * 20)
+            connection.receive(WAIT_S)
+        assert write(broker) == KafkaError.MSG_SIZE_TOO_LARGE
+
+
+@pytest.mark.parametrize("name", possible_errors.BY_API)
+def test_a_corrupt_request_is_either_malformed_or_can_be_refused(name):
+    api, chance, refused = schema.find(name), random.Random(name), 0
+    errors = [Error[one] for one in " ".join(possible_errors.BY_API[name]).split()]
+    for version in chance.choices(api.versions, k=150):
+        body = bytearray(codec.encode(api.request, version, filled(api.request.fields, ZERO_ID)))
+        body[(at := chance.randrange(len(body))) : at + chance.choice((1, 4))] = chance.choice((b"\0", b"\1", b"\xff" * 4, b"\1\x09\0"))
+        with contextlib.suppress(Malformed):
+            request = Request(bytes(4) + header(api, version, 1, (api.key, version)) + body)
+            if possible_errors.is_possible(error := chance.choice(errors), request):
+                response = request.encode_response({} if name in NAMED_IN_RESPONSE else Refusal(request, error, bool).added_to({}))
+                refused += bool(request.decode_response(response))
+    assert refused
+
+
+def test_impossible_faults_are_rejected(broker):
+    for message, attempt in {
+        "its APIs are .*Produce": lambda: broker.hold("produce"),
+        "only into Produce": lambda: broker.fail("ApiVersions", "NONE"),
+        "possible errors: .*MESSAGE_TOO_LARGE": lambda: broker.fail("Produce", "REBALANCE_IN_PROGRESS"),
+        "has not applied": lambda: broker.fail("Produce", "MESSAGE_TOO_LARGE", applied=True),
+        "names no topic": lambda: broker.hold("EndTxn", topic="a"),
+        "times cannot": lambda: broker.hold("EndTxn", times=0),
+        "no node 0": lambda: broker.kill(0),
+        "no link": lambda: broker.isolate(1),
+        "does not exist": lambda: broker.leader("a", 1),
+        "no other available replica": lambda: broker.move_leader("a"),
+        "no members": lambda: broker.rebalance("g"),
+        "no producer": lambda: broker.fence("t"),
+        "not running": lambda: Broker().hold("Produce"),
+    }.items():
+        with pytest.raises(OrdealError, match=message):
+            attempt()
