@@ -187,7 +187,9 @@ env::Task<> View::save(Claim* claim, Update update) {
   const Place place{mine.topic_id, mine.partition};
   claim->anew = false;
   claim->saved = env_.scheduler.now();
-  co_await until_free(place);
+  while (!saving_.empty()) {  // the store has no lock of its own, so its writes must not overlap
+    co_await saved_.wait();
+  }
   if (claimed_.at(place) != mine.number) {
     ORDEAL_MARK("coord.view_claimed_by_another");
     co_return;

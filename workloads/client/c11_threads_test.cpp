@@ -42,5 +42,13 @@ int cnd_wait(cnd_t* condition, mtx_t* mutex) { return c11_result(pthread_cond_wa
 int cnd_timedwait(cnd_t* condition, mtx_t* mutex, const timespec* deadline) {
   return c11_result(pthread_cond_timedwait(posix(condition), posix(mutex), deadline));
 }
+
+// librdkafka destroys a lock when an atomic reference count reaches zero, and TSan cannot see that count. Taking the
+// lock proves that its earlier users have left, and orders them before this call. A later use is still reported.
+int __interceptor_pthread_rwlock_destroy(pthread_rwlock_t* lock);
+int pthread_rwlock_destroy(pthread_rwlock_t* lock) {
+  if (pthread_rwlock_trywrlock(lock) == 0) pthread_rwlock_unlock(lock);
+  return __interceptor_pthread_rwlock_destroy(lock);
+}
 }
 #endif
