@@ -80,7 +80,8 @@ def test_a_plan_waits_for_conditions_on_kafka(tmp_path):
 @pytest.mark.long
 def test_the_final_read_avoids_a_deposed_leader_that_is_still_running(tmp_path):
     done = ordeal(tmp_path, "run", "--target", "kafka", "--plan", str(ROOT / "docs/examples/clock-step-back.yaml"), timeout_s=900)
-    assert done.returncode == 2 and "the cluster did not recover" in done.stdout, told(done)
+    assert done.returncode == 1 and "the cluster did not recover" in done.stdout, told(done)
+    assert [one["name"] for one in verdict(tmp_path)["properties"] if one["status"] == "violated"] == ["end-offset-regression"]
     assert row(verdict(tmp_path), "lost-write")["status"] == "held"
     output = map(json.loads, (tmp_path / "latest" / "clients" / "c1" / "out-audit.log").read_text().splitlines())
     assert [len(line["brokers"]) for line in output if line["event"] == "current_brokers"] == [2]
