@@ -19,7 +19,7 @@ from ordeal.toolchain import build
 TARGETS = {"broker": ("ordeal-broker", "ordeal-nemesis", "ordeal-load"), "versus": ("ordeal-broker", "ordeal-nemesis", "ordeal-load", "ordeal-workload"), "check": ("ordeal-check", "ordeal-judge"), "sim": ("ordeal-sim",),
            "coordinator": ("ordeal-broker", "ordeal-nemesis", "ordeal-load"), "throwaway": ("ordeal-broker",),
            "faults": ("ordeal-broker", "ordeal-nemesis", "ordeal-load"), "moves": ("ordeal-broker", "ordeal-nemesis", "ordeal-load")}
-TARGETS["tls"] = TARGETS["moves"]
+TARGETS["tls"] = TARGETS["test-faults"] = TARGETS["moves"]
 BESIDE_ANOTHER = ("versus", "moves", "tls")
 FULL_LOAD, SCALE = "full-load", "scale"  # the sections of `bench broker` that can run alone
 DATA_PATH = "data-path"
@@ -44,20 +44,20 @@ def parser() -> Parser:
                    "the cost of idle partitions and connections; the latter accepts --target")
     p.add_argument("--log", type=int, metavar="N", help="with `bench check`: check only a log of N operations (about 50 bytes of memory each)")
     p.add_argument("--versus", choices=judges.JUDGES, help="with `bench check`: also run this checker on the same histories")
-    p.add_argument("--preset", help="the CMake preset to measure (default release; dev for sim and throwaway)")
+    p.add_argument("--preset", help="the CMake preset to measure (default release; dev for sim, test-faults and throwaway)")
     p.add_argument("--out", metavar="FILE", help="also write the results to this file, as JSON")
     p.add_argument("--json", action="store_true", help="print the results as JSON")
     return p
 
 
 def main(arguments, terminal) -> int:
-    arguments.preset = arguments.preset or ("dev" if arguments.what in ("sim", "throwaway") else "release")
+    arguments.preset = arguments.preset or ("dev" if arguments.what in ("sim", "test-faults", "throwaway") else "release")
     _refuse(arguments)
     build.ensure(terminal, TARGETS[arguments.what], preset=arguments.preset)
     folder = paths.runs_dir() / f"bench-{time.strftime('%Y%m%dT%H%M%S')}"
     folder.mkdir(parents=True)
     began, preset = time.monotonic(), "prebuilt" if paths.prebuilt() else arguments.preset
-    figures = {"broker": _broker, "check": _check, "coordinator": _coordinator, "faults": _faults, "moves": _moves, "sim": _sim, "throwaway": _throwaway, "tls": _tls, "versus": _versus}[arguments.what](arguments, folder, terminal)
+    figures = {"broker": _broker, "check": _check, "coordinator": _coordinator, "faults": _faults, "moves": _moves, "sim": _sim, "test-faults": _test_faults, "throwaway": _throwaway, "tls": _tls, "versus": _versus}[arguments.what](arguments, folder, terminal)
     terminal.clear()
     document = {"schema": 1, "bench": arguments.what, "quick": arguments.quick, "preset": preset,
                 "machine": facts.machine(folder), "versions": facts.versions() | figures.pop("versions", {}), "command": f"{paths.COMMAND} " + shlex.join(sys.argv[1:]), "took_s": round(time.monotonic() - began, 1),
@@ -79,6 +79,8 @@ def main(arguments, terminal) -> int:
 
 
 def _refuse(arguments) -> None:
+    if arguments.what == "test-faults":
+        paths.need_checkout("bench test-faults")
     if arguments.what == "throwaway":
         paths.need_checkout("bench throwaway")
         if arguments.preset != "dev":
@@ -176,6 +178,13 @@ def _broker(arguments, folder, terminal) -> dict:
         terminal.clear()
         scale.show(terminal, figures["scale"])
     return figures
+
+
+def _test_faults(arguments, folder, terminal) -> dict:
+    from ordeal.bench import faults_in_tests
+
+    os.environ["ORDEAL_BIN"] = str(paths.binary("ordeal-broker", arguments.preset).parent)  # so that no start checks the build
+    return faults_in_tests.measure(arguments.quick, terminal)
 
 
 def _throwaway(arguments, folder, terminal) -> dict:
