@@ -6,8 +6,7 @@ import random
 import pytest
 from test_cli import ordeal
 
-from ordeal.errors import OrdealError
-from ordeal.hunt import evidence, jobs, reductions, schedules, symptoms
+from ordeal.hunt import evidence, reductions, schedules, symptoms
 from ordeal.hunt.case import Case
 from ordeal.reports import hunt as pages
 from ordeal.situations import catalog, composed, faults
@@ -19,7 +18,7 @@ def test_generated_rounds_are_valid_use_every_step_and_leave_a_quorum(brokers, a
     used, most = {composed.MOVE_LOGS}, 0
     for seed in range(300):
         absent = 0
-        for step in composed.parse(schedules.compose(random.Random(seed), brokers, schedules.FAULT_WEIGHTS, absent_max, True), brokers):
+        for step in composed.parse(schedules.compose(random.Random(seed), brokers, schedules.FAULT_WEIGHTS, absent_max), brokers):
             absent += (step.verb in schedules.WITHOUT_METADATA) * (-1 if step.ends else 1)
             used, most = used | {step.verb}, max(most, absent)
     assert (used, most) == (set(composed.VERBS), absent_max)
@@ -55,7 +54,7 @@ def test_a_round_does_not_run_without_its_faults():
 @pytest.mark.parametrize("seed", range(20))
 def test_reduction_leaves_exactly_what_the_failure_needs(seed):
     chance = random.Random(seed)
-    rounds = [schedules.compose(chance, 3, schedules.FAULT_WEIGHTS, 2, True) for _ in range(8)]
+    rounds = [schedules.compose(chance, 3, schedules.FAULT_WEIGHTS, 2) for _ in range(8)]
     needed = set(chance.sample(sorted(step for step in set(composed.parse(chance.choice(rounds), 3)) if step.nodes and not step.ends), 2))
 
     def fails(case):
@@ -98,11 +97,6 @@ def test_a_known_defect_hides_no_other_finding(tmp_path):
     (tmp_path / "trial.json").write_text(json.dumps({"spec": {}, "crashes": ["n1 exited"]}))
     of_situations = {"producer-snapshot", "duplicate.retried-batches", "duplicate.sequence-wraps"}
     assert journal.findings == of_situations and set(symptoms.of(tmp_path)) == of_situations | {"duplicate", "lost-write", "broker-crash"}
-
-
-def test_a_cluster_that_was_not_restored_gets_no_further_trial():
-    with pytest.raises(OrdealError, match="n2 is down"):
-        jobs.check_restored({"unrestored": ["n2 is down"]})
 
 
 def test_a_draft_shows_the_text_of_brokers_literally(tmp_path):

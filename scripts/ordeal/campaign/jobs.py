@@ -60,6 +60,7 @@ def _run_trial(name: str, spec: Spec, measure: Callable[[Trial], Row] | None, si
             row["exit"] = trial.run()
         finally:
             row.update({kind: live.total(kind) for kind in ("ok", "info", "fail")}, folder=str(trial.folder), faults=dict(live.kinds))
+            row.update({"unrestored": problems} if (problems := trial.left_unhealthy()) else {})
         found = verdict.load(trial.folder)
         row["violated"] = [one["name"] for one in found["properties"] if one["status"] == "violated"]
         if row["exit"] != PASS:

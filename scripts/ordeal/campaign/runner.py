@@ -47,7 +47,7 @@ class Runner(contextlib.AbstractContextManager["Runner"]):
         self.ledger, self.directory, self.terminal = ledger, ledger.file.parent, terminal
         self.jobs: int | None = arguments.jobs
         self.deadline = time.monotonic() + (arguments.max_time or math.inf)
-        self.is_cut_short = False
+        self.is_cut_short = self._is_unsafe = False
         self.cluster = arguments.cluster
         if ledger.rows:
             terminal.line(f"resuming: {paths.shown(ledger.file)} already has {count(len(ledger.rows), 'run')}")
@@ -58,7 +58,7 @@ class Runner(contextlib.AbstractContextManager["Runner"]):
 
     def is_over(self) -> bool:
         """Call it only if there is more to do."""
-        self.is_cut_short = time.monotonic() > self.deadline
+        self.is_cut_short = self._is_unsafe or time.monotonic() > self.deadline
         return self.is_cut_short
 
     def run(
@@ -77,7 +77,7 @@ class Runner(contextlib.AbstractContextManager["Runner"]):
                     if job.key in self.ledger.rows:
                         progress.total -= 1
                         yield self.ledger.rows[job.key] | {"reused": True}
-                    elif timed and self.is_over():
+                    elif (timed or self._is_unsafe) and self.is_over():
                         waiting = iter(())
                     else:
                         running.add(pool.submit(job))
@@ -89,6 +89,9 @@ class Runner(contextlib.AbstractContextManager["Runner"]):
                         refine(row)
                     self.ledger.record(row)
                     progress.add(row)
+                    if row.get("unrestored"):
+                        self._is_unsafe = True
+                        self.terminal.line(f"no further trial is started: {row['unrestored'][0]}")
                     yield row
                 self.terminal.live("campaign", progress.line())
 

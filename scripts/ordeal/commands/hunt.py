@@ -53,10 +53,12 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
     with runner.Runner(own, arguments, terminal) as campaign:
         spec_of = _trials(arguments, common, typed, own.new_seed if arguments.seed is None else arguments.seed, campaign)
         hunt = Hunt(campaign, spec_of, arguments.trials, [one for one in typed if one in case.CONSENT])
+        unmet = "the hunt was aborted"
         try:
             hunt.run()
+            unmet = ""
         finally:
-            document = _conclude(hunt, campaign) if hunt.rows else {"exit": UNKNOWN}
+            document = _conclude(hunt, campaign, unmet) if hunt.rows else {"exit": UNKNOWN}
     if arguments.json:
         print(json.dumps(document))
     return document["exit"]
@@ -73,20 +75,21 @@ def _trials(arguments: argparse.Namespace, common: Spec, typed: list[str], first
     return lambda number, exhausted: generator.generate(first + number, not number, exhausted).spec(campaign.directory, first + number)
 
 
-def _conclude(hunt: Hunt, campaign: runner.Runner) -> Row:
+def _conclude(hunt: Hunt, campaign: runner.Runner, unmet: str) -> Row:
     from ordeal.reports.hunt import state_of, write_index
 
     terminal, rows, found = campaign.terminal, list(hunt.rows.values()), hunt.findings()
     unknown = sum(not one["defect"] and not one["with"] for one in found)
     undecided = findings.grouped(row for row in rows if row["exit"] != PASS and not row.get("violated"))
-    document: Row = {"schema": 1, "exit": worst([row["exit"] for row in rows]), "command": shlex.join([paths.COMMAND, *sys.argv[1:]])}
+    code = worst([UNKNOWN if unmet else PASS, *(row["exit"] for row in rows)])
+    document: Row = {"schema": 1, "exit": code, "command": shlex.join([paths.COMMAND, *sys.argv[1:]])}
     document |= {"trials": len(rows), "episodes": hunt.episodes, "states": len(hunt.states), "search_s": round(hunt.search_s)}
     document |= {"findings": found, "inconclusive": undecided, "versions": facts.versions(), "directory": str(campaign.directory)}
     known = count(sum(bool(one["defect"]) for one in found), "known defect")
     document["sentence"] = (
         f"{count(unknown, 'new finding')} and {known} in {count(len(rows), 'trial')} with {count(hunt.episodes, 'episode')}"
     )
-    findings.write_junit(findings.grouped(rows), document["sentence"], "", campaign.directory)
+    findings.write_junit(findings.grouped(rows), document["sentence"], unmet, campaign.directory)
     terminal.lines(["", document["sentence"], *(f"  {one['name']}: {state_of(one)}" for one in found)])
     findings.show(terminal, undecided)
     terminal.line(f"report: {paths.shown(write_index(campaign.directory, document))}")

@@ -1,7 +1,6 @@
 """Selects the messages and the lines of the brokers' logs that belong to one violation."""
 
 import itertools
-import json
 import re
 import time
 from collections import deque
@@ -12,6 +11,7 @@ from typing import NamedTuple
 from ordeal.campaign.documents import Row
 from ordeal.hunt import symptoms
 from ordeal.situations.replication import wire
+from ordeal.tail import Tail
 
 CLIENT = "client"
 MESSAGES_MAX, LINES_MAX, LINE_LENGTH = 80, 12, 400
@@ -66,7 +66,7 @@ def _of_step(step: str) -> list[Message]:
 def _fetches(file: Path, partition: int) -> Iterator[tuple[int, Message]]:
     """Leaves out a message that repeats the previous one of its kind on its link."""
     latest: dict[tuple[str, str, str], Message] = {}
-    for row in map(json.loads, file.read_bytes().split(b"\n")[:-1] if file.is_file() else ()):
+    for row in Tail(file).read():
         if row.get("partition") == partition:
             if row["event"] == "fetch":
                 message = Message(f"Fetch from offset {row['offset']} in epoch {row['epoch']}", row["follower"], row["leader"])

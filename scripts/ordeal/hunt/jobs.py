@@ -9,7 +9,6 @@ from ordeal import runs, targets
 from ordeal.campaign.documents import Row
 from ordeal.campaign.jobs import Job, Site, trial_job
 from ordeal.config.spec import Spec
-from ordeal.errors import OrdealError
 from ordeal.hunt import symptoms
 from ordeal.terminal import Terminal
 from ordeal.trial.trial import Trial
@@ -39,16 +38,9 @@ def _quietly(work: Callable[[Site], Row], site: Site) -> Row:
 
 def _measure(trial: Trial) -> Row:
     found = {name: {key: one[key] for key in ("text", "defect", "situation")} for name, one in symptoms.of(trial.folder).items()}
-    left = [*trial.target.unrestored, *(found[name]["text"] for name in found if name == "no-recovery" and not trial.target.controlled)]
-    return {"findings": found, "unrestored": left} | symptoms.coverage(trial.folder)
+    return {"findings": found} | symptoms.coverage(trial.folder)
 
 
 def discard(row: Row) -> None:
     if (folder := row.pop("folder", None)) and Path(folder).is_dir():
         runs.discard(Path(folder))
-
-
-def check_restored(row: Row) -> None:
-    """Further faults could harm a user's cluster that has not recovered."""
-    if row.get("unrestored") and "reused" not in row:
-        raise OrdealError(f"no further trial was started: {row['unrestored'][0]}", "restore the cluster, and then resume")

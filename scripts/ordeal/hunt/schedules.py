@@ -59,8 +59,6 @@ class Schedules:
         self._may_add_controller = bool(kafka and kafka.mode == KRAFT and "metadata_nodes" not in spec.target_options)
         self._has_metadata_nodes = bool(target.metadata_nodes())
         self._may_move_logs = bool(kafka and kafka.oldest.release.since("3.8" if kafka.mode == KRAFT else "2.0"))
-        self._elects = not kafka or kafka.oldest.release.since("2.4")
-        self._faults |= {} if self._elects else {"fence": 8}  # only a failure can then move a leader
 
     def generate(self, seed: int, is_first: bool, exhausted: Collection[str]) -> Case:
         """The first trial has every situation. Those that have shown a finding are `exhausted`, and run less often."""
@@ -74,7 +72,7 @@ class Schedules:
         absent_max = 2 if controller or self._has_metadata_nodes else 1  # the quorum must remain available
         first_step = f"{composed.MOVE_LOGS}, " * (self._may_move_logs and not is_first and chance.random() < 0.3)
         schedule = [
-            first_step + compose(chance, self._brokers, self._faults, absent_max, self._elects)
+            first_step + compose(chance, self._brokers, self._faults, absent_max)
             if self._brokers > 2 and chance.random() < COMPOSED_SHARE
             else chance.choice(self._named)
             for _ in range(ROUNDS)
@@ -83,17 +81,17 @@ class Schedules:
         return Case([*self._arguments, *controller], document).lasting(self._time_s)
 
 
-def compose(chance: random.Random, brokers: int, weights: Mapping[str, float], absent_max: int, elects: bool) -> str:
+def compose(chance: random.Random, brokers: int, weights: Mapping[str, float], absent_max: int) -> str:
     """Faults around one leader make the replicas differ. Leadership moves away and often back. Further faults then delay the
     replicas' reconciliation while the first ones end, and another election follows.
     """
     leader, *others = chance.sample(range(1, brokers + 1), brokers)
     moves_coordinators, active = chance.random() < 0.25, list[Step]()
-    steps = [Step("shuffle")] * (elects and chance.random() < 0.25)
+    steps = [Step("shuffle")] * (chance.random() < 0.25)
 
     def elect(node: int = 0) -> None:
-        steps.extend([Step("elect", (node,)) if node else Step("elect-others")] * elects)
-        steps.extend([Step("elect-coordinator", (node or chance.choice(others),))] * (elects and moves_coordinators))
+        steps.append(Step("elect", (node,)) if node else Step("elect-others"))
+        steps.extend([Step("elect-coordinator", (node or chance.choice(others),))] * moves_coordinators)
 
     def begin(verbs: list[str]) -> Step | None:
         [verb] = chance.choices(verbs, [weights[one] for one in verbs])
@@ -119,6 +117,4 @@ def compose(chance: random.Random, brokers: int, weights: Mapping[str, float], a
         steps.append(step._replace(ends=True))
     steps.append(Step("idle"))
     elect()
-    if not elects:
-        begin(["fence"])
     return ", ".join(map(str, steps))

@@ -50,7 +50,6 @@ class Hunt:
             for row in self._runner.run(self._jobs(), trials=True, refine=self._refine):
                 self._learn(row)
                 self._show(row)
-                jobs.check_restored(row)
                 if [one["exit"] for one in self.rows.values()][-FAILURES_IN_A_ROW:] == [HARNESS] * FAILURES_IN_A_ROW:
                     raise OrdealError(f"{FAILURES_IN_A_ROW} trials in a row could not run: {row.get('error')}", "./ordeal doctor")
             if name := self._due():

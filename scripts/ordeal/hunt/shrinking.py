@@ -146,7 +146,6 @@ class Shrinker:
                 spec.rounds_max = CYCLES * len(spec.rounds)
             for row in self._runner.run([jobs.job_of(key, spec)], trials=True, refine=refine):
                 self._rows[key] = row
-                jobs.check_restored(row)
         if key not in self._rows:
             raise _TimeIsUp
         return self._rows[key]

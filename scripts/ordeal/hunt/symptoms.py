@@ -8,6 +8,7 @@ from ordeal.campaign import documents
 from ordeal.campaign.documents import Row
 from ordeal.situations import catalog, outcomes
 from ordeal.trial.situation_verdict import read_events
+from ordeal.trial.trial import NO_RECOVERY
 
 VARIABLE = re.compile(r"\[[^]]*\]|\S*[^A-Za-z\s]\S*")
 WORDS_OF_KIND = 6
@@ -36,7 +37,7 @@ def of(run: Path) -> dict[str, Row]:
             times = {"since": first.get("from_ns") or began, "t": first.get("to_ns") or ended}
             text = {"text": first.get("title", verdict["sentence"]), "steps": first.get("story", [])}
             found[row["name"]] = plain | {"property": row["name"]} | times | text
-    unrecovered = [reason for reason in trial.get("unmet", []) if "did not recover" in reason]
+    unrecovered = [reason for reason in trial.get("unmet", []) if NO_RECOVERY in reason]
     for name, texts in (("broker-crash", trial.get("crashes")), ("no-recovery", unrecovered)):
         found |= {name: plain | {"property": name, "text": texts[0]}} if texts else {}
     return dict(sorted(found.items(), key=lambda item: item[1]["t"]))

@@ -16,6 +16,7 @@ from ordeal.kafka.error_codes import Error
 from ordeal.kafka.primitives import Malformed
 from ordeal.kafka.security import LoginFailed
 from ordeal.situations.outcomes import NotReached, NoValidResponse, Unsupported
+from ordeal.situations.zookeeper_elections import ZooKeeperElections
 
 TIMEOUT_S = 20  # longer than any pause, so that a request is almost never left in flight
 METADATA_AGE_S = 0.03
@@ -57,6 +58,8 @@ class Cluster:
         self.outages = 0  # of all brokers at once
         self.failing_controller = 0  # the active controller, shortly before it is isolated
         self.are_verifications_late = False
+        self.zookeeper: ZooKeeperElections | None = None  # only if the brokers take no requests for reassignments
+        self.planned_changes = 0  # of leaders and log directories, by the steps of listed rounds
         self.transactions = 0  # that the episodes have ended
         self.calm_since: float | None = None  # when the cluster had recovered from the last fault of the trial
         self.faults_over = threading.Event()
@@ -209,9 +212,13 @@ class Cluster:
         return self.partitions(at.topic, refresh).get(at.number, Roles())
 
     @property
-    def elects(self) -> bool:
-        """Whether a request can make any in-sync replica the leader."""
+    def reassigns(self) -> bool:
         return min(self.version("AlterPartitionReassignments"), self.version("ElectLeaders")) >= 0
+
+    @property
+    def elects(self) -> bool:
+        """Whether any in-sync replica can be made the leader."""
+        return self.reassigns or bool(self.zookeeper)
 
     def reassign(self, replicas: Mapping[Partition, Sequence[int] | None]) -> None:
         """None cancels a reassignment. The metadata shows whether a request has taken effect."""
@@ -222,12 +229,21 @@ class Cluster:
 
     def elect(self, leaders: Mapping[Partition, int]) -> None:
         """Makes each node the preferred replica, and requests a clean election."""
-        self.reassign({at: sorted(self.roles(at, False).replicas, key=leader.__ne__) for at, leader in leaders.items()})
+        roles = {at: self.roles(at, refresh=False) for at in leaders}
+        orders = {at: sorted(roles[at].replicas, key=leader.__ne__) for at, leader in leaders.items()}
+        if self.zookeeper:  # there, a reassignment waits for every replica and blocks all later ones
+            in_order = [at for at in orders if orders[at] == roles[at].replicas]
+            in_sync = {at: order for at, order in orders.items() if len(order) == len(roles[at].isr)}
+            return self.zookeeper.elect({**in_sync, **dict.fromkeys(in_order)})
+        self.reassign(orders)
         topics = [{"Topic": topic, "Partitions": numbers} for topic, numbers in _by_topic((at, at.number) for at in leaders).items()]
         self.call(self.controller(), "ElectLeaders", {"TimeoutMs": 1000 * self.time_scale, "TopicPartitions": topics})
 
     def elect_preferred(self) -> None:
-        if self.elects:
+        if self.zookeeper:
+            known = {Partition(topic, n): roles for topic, found in self._topics.copy().items() for n, roles in found.items()}
+            self.zookeeper.elect({at: None for at, roles in known.items() if roles.leader not in roles.replicas[:1]})
+        elif self.elects:
             self.call(self.controller(), "ElectLeaders", {"TimeoutMs": 1000 * self.time_scale, "TopicPartitions": None})
 
 

@@ -76,13 +76,16 @@ class ComposedRounds(Rounds):
         if first := next(iter(leaders), None):
             cluster.elect(leaders)
             self._wait_until(lambda: cluster.roles(first).leader == leaders[first], ELECTION_S)
+            cluster.planned_changes += sum(cluster.roles(at, refresh=False).leader == node for at, node in leaders.items())
 
     @contextlib.contextmanager
     def shuffle(self) -> Iterator[None]:
         """Random in-sync replicas are elected, and some partitions are reassigned."""
+        before = {subject: subject.model.roles.leader for subject in self._walk.subjects}
         self._walk.random_leaders = "any"
         yield
         self._walk.random_leaders = "none"
+        self._cluster.planned_changes += sum(subject.model.roles.leader != leader for subject, leader in before.items())
 
     @contextlib.contextmanager
     def move_logs(self) -> Iterator[None]:
@@ -101,7 +104,8 @@ class ComposedRounds(Rounds):
             if len(directories := [row["LogDir"] for row in described.get("Results", ())]) > 1:
                 at = chance.choice(self._partitions())
                 move = {"Path": chance.choice(directories), "Topics": [{"Name": at.topic, "Partitions": [at.number]}]}
-                cluster.call(node, "AlterReplicaLogDirs", {"Dirs": [move]})
+                results = cluster.call(node, "AlterReplicaLogDirs", {"Dirs": [move]}).get("Results", ())
+                cluster.planned_changes += sum(not row["ErrorCode"] for topic in results for row in topic["Partitions"])
 
     def hold_records(self, leader: int, follower: int) -> Lasting:
         """The fetch responses of the leader X do not reach the follower Y."""
@@ -149,6 +153,11 @@ VERBS: dict[str, Callable[..., Any]] = {
     verb: getattr(ComposedRounds, verb.replace("-", "_")) for verb in (*WITHOUT_FAULT, *OF_MESSAGES, *OF_BROKERS)
 }
 ARITY = {verb: len(inspect.signature(method).parameters) - 1 for verb, method in VERBS.items()}
+
+
+def verbs_of(rounds: Sequence[str]) -> set[str]:
+    """The rounds must be valid. A named one counts as a verb."""
+    return {step.split()[0] for text in rounds for step in text.split(",")} - {END}
 
 
 def parse(text: str, brokers: int, other_names: Sequence[str] = ()) -> list[Step]:

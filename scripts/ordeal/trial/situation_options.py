@@ -53,8 +53,7 @@ def apply(spec: Spec, arguments: argparse.Namespace, plan: plans.Plan) -> None:
     if not targets.find(spec.target).controlled:
         return _use_default_faults(spec)
     check_rounds(spec, faults.ALL)
-    verbs = {step.split()[0] for text in spec.rounds for step in text.split(",")}
-    if verbs and verbs <= {*composed.WITHOUT_FAULT, composed.END} and "min_faults" not in plan.places:
+    if spec.rounds and composed.verbs_of(spec.rounds) <= set(composed.WITHOUT_FAULT) and "min_faults" not in plan.places:
         spec.min_faults = 0
     spec.faults = list(faults.BASIC)  # the trial adds those that its machine supports
     spec.settings |= settings.REQUIRED

@@ -12,10 +12,11 @@ from ordeal.config import plans
 from ordeal.credentials import secured
 from ordeal.errors import OrdealError
 from ordeal.monitoring.monitor import Monitor
-from ordeal.situations import catalog, faults, guest, probes, settings
+from ordeal.situations import catalog, composed, faults, guest, probes, settings
 from ordeal.situations.cluster import Cluster
 from ordeal.situations.director import Director
 from ordeal.situations.outcomes import Journal
+from ordeal.situations.zookeeper_elections import ZooKeeperElections
 from ordeal.targets.base import Target
 from ordeal.targets.external import ExternalCluster
 from ordeal.terminal import Terminal, count
@@ -68,7 +69,11 @@ class SituationPhases:
         dial = secured(resources.enter_context(dialer_process.opened(self._monitor.nemesis, run)).dial, target.credentials)
         brokers = {node: (target.address(node), layout.CLIENT_PORT) for node in target.nodes()}
         has_metadata_log = target.spec.target in ("ordeal", "kafka") and target.controllers != "zookeeper"
-        return Cluster(brokers, dial, target.patience, layout.REPLICATION_PORT, has_metadata_log)
+        cluster = Cluster(brokers, dial, target.patience, layout.REPLICATION_PORT, has_metadata_log)
+        if target.controllers == "zookeeper" and not cluster.reassigns:
+            servers = [(target.address(node), layout.CONTROLLER_PORT) for node in target.metadata_nodes()]
+            cluster.zookeeper = ZooKeeperElections(servers, dial)
+        return cluster
 
     def _start_probes(self, run: Path) -> probes.Probes | None:
         target, cluster, possible = self._target, self._cluster, []
@@ -129,6 +134,13 @@ class SituationPhases:
         self.close()
         served = f"the workload's writes were served {self._director.served_share:.0%} of the time"
         self._terminal.phase("settle", f"{self.line()}, with {count(self._cluster.transactions, 'transaction')} · {served}")
+
+    def unmet(self) -> list[str]:
+        """The nemesis verifies faults, but not the other steps of a round."""
+        verbs = composed.verbs_of(self._target.spec.rounds) - {"idle"}
+        if verbs and verbs <= set(composed.WITHOUT_FAULT) and not self._cluster.planned_changes:
+            return [f"no step of the rounds took effect ({', '.join(sorted(verbs))})"]
+        return []
 
     def close(self) -> None:
         self._resources.close()

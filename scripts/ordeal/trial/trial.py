@@ -22,6 +22,7 @@ from ordeal.errors import PASS, OrdealError, usage
 from ordeal.monitoring.monitor import Monitor
 from ordeal.tail import last_lines
 from ordeal.targets.base import STATE, WATCH_FOLDER
+from ordeal.targets.external import ExternalCluster
 from ordeal.terminal import Terminal, clock, count, seconds
 from ordeal.testbed.nemesis import Pending, Refused
 from ordeal.trial import availability, document, effective, failfast, machines, preflight, situation_options, verdict
@@ -29,6 +30,7 @@ from ordeal.trial.client_hosts import ORDERS, ClientHosts
 from ordeal.trial.situation_phases import SituationPhases, setup_of_rounds, supported_faults
 from ordeal.trial.until_checked import UntilChecked
 
+NO_RECOVERY = "the cluster did not recover"
 TICK_S = 0.2
 UNMOUNT_S = 600
 TOPIC_PARTITIONS = 4  # the default of workload.json
@@ -68,6 +70,11 @@ class Trial:
             self.app.compare_with(self._baseline())
         self._record()
         return self._check()
+
+    def left_unhealthy(self) -> list[str]:
+        """Returns why a further trial could harm the user's cluster."""
+        outlives = isinstance(self.target, ExternalCluster) and not self.target.is_disposable()
+        return [*self.target.unrestored, *(reason for reason in self.unmet if outlives and NO_RECOVERY in reason)]
 
     def _baseline(self) -> Baseline:
         trial = Trial(app_baseline.spec_for(self.spec, self.folder), self.terminal, app_baseline.BaselinePhases)
@@ -306,7 +313,7 @@ class Trial:
         try:
             self._wait_for_recovery(left_down)
         except Refused as refused:  # the drain finds out what can still be read
-            problem = f"the cluster did not recover within {self.target.converge_s} s: {refused}"
+            problem = f"{NO_RECOVERY} within {self.target.converge_s} s: {refused}"
             self.terminal.phase("heal", problem)
             if not left_down:
                 unhealthy = problem if reply.get("unproven") or self.monitor.failed_faults else f"every fault was healed, but {problem}"
@@ -347,6 +354,7 @@ class Trial:
         self.unmet += self.clients.stop()
         if self._situations:
             self._situations.finish()
+            self.unmet += self._situations.unmet()
         if effective.settings(s, self.read_back).get("log.retention.acts"):  # retention must not delete segments during the final read
             self.monitor.sleep(1 + min(10, int(s.settings.get("log.retention.check.interval.ms", 0)) / 500))
         audited = self.clients.audit()

@@ -51,3 +51,11 @@ def test_a_trial_is_shrunk_to_its_one_harmful_fault_and_resumes(tmp_path):
     assert [step["id"] for step in yaml.safe_load(Path(found["scenario"]).read_text())["steps"]] == ["harmful"], told(done)
     jobs = [row["job"] for file in (tmp_path / "latest").glob("shrink-*/ledger.jsonl") for row in Tail(file).read()]
     assert found["failed"] >= 4 and len(jobs) == len(set(jobs))
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(("step", "takes_effect"), [("elect-others", True), ("shuffle", True), ("move-logs", False)])
+def test_rounds_without_faults_pass_only_if_they_take_effect(tmp_path, step, takes_effect):
+    """Ordeal's broker has a single log directory."""
+    done = ordeal(tmp_path, "run", *plan_of(tmp_path, situations=["replication"], rounds=[step]), "--time", "10s")
+    assert (done.returncode, "no step of the rounds" in done.stdout) == ((0, False) if takes_effect else (2, True)), told(done)

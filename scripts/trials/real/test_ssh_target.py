@@ -161,6 +161,15 @@ def test_a_broker_that_stays_down_is_reported_first_and_no_other_is_killed(tmp_p
 
 
 @pytest.mark.long
+def test_a_cluster_that_was_not_restored_gets_no_further_trial(tmp_path_factory, tmp_path):
+    with contextlib.closing(Hosts(tmp_path_factory.mktemp("down"))) as hosts:
+        plan = write_plan(tmp_path, [{"when": "1s", "do": "proc.kill", "on": "n1", "hold": "100ms"}])
+        done = hosts.ordeal(tmp_path, "hunt", "--trials", "3", *hosts.inventory(start="false"), *plan, "--time", "4s", *LIGHT)
+        assert done.returncode == 2 and "no further trial is started" in done.stdout, told(done)
+        assert done.stdout.count("ordeal trial ") == 1
+
+
+@pytest.mark.long
 def test_a_stop_command_that_fails_leaves_the_broker_running(hosts, tmp_path):
     plan = write_plan(tmp_path, one_after_another({"proc.restart": {"timeout": "1s"}}, "n1"))
     listener = "ss --no-header --listening --tcp --processes 'sport = :9092' | grep -o 'pid=[0-9]*'"

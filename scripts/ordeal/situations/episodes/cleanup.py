@@ -54,7 +54,7 @@ def deleted_prefix(episode: Episode) -> None:
     keys = keys_of(*(producer.write(log) for _ in range(3)))
     remaining = episode.random.choice((0, episode.random.randrange(len(keys))))
     log.delete_records(log.end - remaining)
-    if episode.cluster.elects and len(episode.cluster.nodes) > 2 and episode.random.random() < 0.3:
+    if episode.cluster.reassigns and len(episode.cluster.nodes) > 2 and episode.random.random() < 0.3:
         episode.replace_leader(log.at)
     else:
         episode.failover(log.at)

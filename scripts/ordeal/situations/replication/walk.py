@@ -68,7 +68,8 @@ class Walk:
         self.subjects = [self._subject(number) for number in range(PARTITIONS)]
 
     def _subject(self, number: int) -> Subject:
-        model, reassigned = PartitionModel(Partition(self._topic, number), functools.partial(self.reach, number)), number >= REASSIGNED_FROM
+        model = PartitionModel(Partition(self._topic, number), functools.partial(self.reach, number))
+        reassigned = number >= REASSIGNED_FROM and self._cluster.reassigns
         return Subject(model, WireModel(model, reassigned), self._random.choice((0.04, 0.1)), reassigned, number >= IDLE_FROM)
 
     def tap_fetches(self, nemesis: Nemesis, file: Path) -> None:
