@@ -1,5 +1,7 @@
 """Tests the image that contains the wheel: a trial, the throwaway broker, and Testcontainers."""
 
+import contextlib
+import http.client
 import os
 import subprocess
 from pathlib import Path
@@ -9,6 +11,7 @@ from cluster import free_ports
 from harness import ROOT, told, until
 
 from ordeal.bench import abilities
+from ordeal.kafka import admin
 from ordeal.targets.kafka.kafka_files import PLUGIN
 
 pytestmark = pytest.mark.long
@@ -57,6 +60,24 @@ def test_the_default_command_is_a_broker(run, published):
             abilities.groups({"bootstrap.servers": f"localhost:{port}"}, "t")
         run("docker", "stop", NAME)
         assert run("docker", "wait", NAME).stdout == "0\n"
+    finally:
+        run("docker", "rm", "-fv", NAME)
+
+
+@pytest.mark.parametrize(
+    "arguments",
+    [[NAME, "--control=0.0.0.0:9099"], ["-eORDEAL_CONTROL=0.0.0.0:9099", "--entrypoint=/etc/kafka/docker/run", NAME]],
+    ids=["own", "as-kafka"],
+)
+def test_a_request_is_failed_from_outside(run, arguments):
+    port, control = free_ports(2)
+    run("docker", "run", "-d", "--name", NAME, "--network", NAME, f"-p{port}:9092", f"-p{control}:9099", *arguments)
+    try:
+        until(lambda: "control http" in run("docker", "logs", NAME).stdout, 30, "the ready line")
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", control)) as connection:
+            connection.request("POST", "/fail", '{"api": "Heartbeat", "error": "REBALANCE_IN_PROGRESS"}')
+            assert connection.getresponse().status == 200
+        assert admin.call(("127.0.0.1", port), "Heartbeat", 0, {})["ErrorCode"] == 27
     finally:
         run("docker", "rm", "-fv", NAME)
 
