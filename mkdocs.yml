@@ -61,6 +61,7 @@ nav:
       - reference/workloads.md
       - reference/targets.md
       - reference/application.md
+      - reference/application-steps.md
       - reference/python.md
       - reference/injected-errors.md
       - reference/run-directory.md

@@ -66,6 +66,7 @@ enum class Verb : std::uint8_t {
   pod_evict,
   dns_delay,
   dns_fail,
+  app_request,  // refuses or holds the requests of an application
 };
 
 // What a fault acts on, which decides the form of its targets.
@@ -454,6 +455,13 @@ inline constexpr auto kFaultKinds = std::to_array<FaultKind>({
      .subject = Subject::host,
      .facility = Facility::delegate,
      .verification = "a probe query fails"},
+    {.verb = Verb::app_request,
+     .name = "app.request",
+     .subject = Subject::host,
+     .facility = Facility::delegate,
+     .params = "api topic outcome reply count timeout",
+     .needs = "outcome",
+     .verification = "a matching request was intercepted"},
 });
 
 const FaultKind& kind_of(Verb verb);

@@ -153,6 +153,7 @@ const Param& param_named(std::string_view name) {
       {"op", text_param(&Params::op, {"open", "read", "write", "sync", "truncate", "rename", "remove", "list",
                                       "create_directory", "sync_directory", "exists", "any"})},
       {"operation", text_param(&Params::op, {"write", "read", "all"})},
+      {"outcome", text_param(&Params::op)},
       {"path", text_param(&Params::path)},
       {"skip", number_param(&Params::skip)},
       {"count", number_param(&Params::count, 1)},

@@ -115,6 +115,10 @@ void Nemesis::execute(const std::string& name, const json& command, const json& 
     done ? journal_.reply(re, json::object()) : journal_.refuse(re, done.error().text);
   };
   if (name == "unmount") return reply(world_.equipment.release_volumes());
+  if (name == "proxy.attach") {
+    if (world_.messages() == nullptr) return journal_.refuse(re, "the message proxy was not set up");
+    return reply(world_.messages()->attach(command.at("path")));
+  }
   if (name == "report") {
     const Report report{command.at("status"), command.at("evidence"), command.value("pids", Report().pids)};
     return reply(injector_.report(command.at("id"), report));

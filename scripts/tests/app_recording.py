@@ -80,10 +80,12 @@ class Recording:
         member = text("m") + text("c") + text(f"/10.0.0.{instance}") + struct.pack(">iii", session_ms, 0, len(assignment)) + assignment
         self.batch(OFFSETS, b"\0\2" + text("g"), b"\0\0" + text("consumer") + bytes(4) + text("range") + text("m") + b"\0\0\0\1" + member)
 
-    def fault(self, kind, host, lasting_ms):
+    def fault(self, kind, host, lasting_ms, evidence=""):
         """Records a verified fault that begins now."""
         begin_ns, heal_ns = self.now * 10**6 + 1, (self.now + lasting_ms) * 10**6
-        self.faults.append({"id": kind, "kind": kind, "targets": host, "verified": True, "begin_ns": begin_ns, "heal_ns": heal_ns})
+        self.faults.append(
+            {"id": kind, "kind": kind, "targets": host, "verified": True, "begin_ns": begin_ns, "heal_ns": heal_ns, "evidence": evidence}
+        )
 
     def transaction(self, serials, offset, marker="commit", producer=1):
         self.output(*serials, producer=producer, transactional=True)

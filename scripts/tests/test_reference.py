@@ -32,7 +32,7 @@ def test_the_reference_pages_are_up_to_date():
 def test_docs_reports_a_stale_page_and_regenerates_it(ordeal, tmp_path, monkeypatch):
     monkeypatch.setattr(reference, "DIRECTORY", tmp_path)
     assert ordeal("docs")[0] == 0
-    pages = {"allowances", "commands", "faults", "guarantees", "injected-errors", "plans", "situations"}
+    pages = {"allowances", "application-steps", "commands", "faults", "guarantees", "injected-errors", "plans", "situations"}
     assert {path.stem for path in tmp_path.iterdir()} == pages
     page = tmp_path / "faults.md"
     page.write_text("edited")

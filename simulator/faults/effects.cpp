@@ -234,6 +234,7 @@ Result<std::string> Effects::apply(const plan::Step& step, bool begins) {
     case clients_pause:
       return pause_clients(begins);
     case proc_start:
+    case app_request:
       return fail(Errc::unsupported, "applications cannot run in a simulation");
     case node_upgrade:
       return fail(Errc::unsupported, "a simulation has only one build of the broker");

@@ -1,7 +1,7 @@
 name: app
 description: >-
   Kills, pauses, isolates and scales the instances of an application, and injects broker faults at the same time. This
-  is the default plan with --app.
+  is the default plan with --app where `app-steps` does not apply.
 app: {}
 min_faults: 1
 # A random fault often hits a group that is still stalled by the previous one. These fixed steps come first, and are

@@ -1,6 +1,7 @@
 #include "faults/real/messages/carrier.h"
 
 #include <poll.h>
+#include <sys/un.h>
 
 #include <algorithm>
 #include <array>
@@ -128,6 +129,7 @@ class Carrier {
       polls.push_back(session->polled(Side::broker, at));
       wake = std::min(wake, session->next(at));
     }
+    polls.push_back({attached_.get(), POLLIN, 0});
     const Duration wait = std::min<Duration>(wake == kForever ? Duration(1h) : wake - at, 1h);
     const timespec timeout{wait / 1s, (wait % 1s).count()};
     if (::ppoll(polls.data(), polls.size(), &timeout, nullptr) < 0) return;
@@ -140,7 +142,8 @@ class Carrier {
     for (std::size_t i = 0; i < doors_.size(); ++i) {
       if (polls[1 + i].revents != 0) open(doors_[i]);
     }
-    if (polls[0].revents != 0) obey(at);
+    if (polls[0].revents != 0) obey(control_, at);
+    if (polls.back().revents != 0) obey(attached_.get(), at);
     std::erase_if(sessions_, [this](const auto& entry) {
       const bool over = entry.second->over();
       if (over && inspector_) inspector_->closed(entry.first);
@@ -157,10 +160,13 @@ class Carrier {
     if (!client) return;
     const std::uint32_t source = from.sin_family == AF_INET ? from.sin_addr.s_addr : 0;
     const auto host = hosts_.find(source);
+    const std::string name = host == hosts_.end() ? "?" : host->second;
     Fd broker;
     if (door.netns >= 0) {
       const InNetns inside(door.netns);
-      broker = begin_connect(door.broker);
+      // The member of a group is recognized by its address, so the client 10.77.0.131 appears as 127.77.0.131.
+      const std::uint32_t mirrored = htonl((ntohl(source) & IN_CLASSA_HOST) | (IN_LOOPBACKNET << IN_CLASSA_NSHIFT));
+      broker = begin_connect(stored_address(door.broker), name.starts_with('c') ? mirrored : 0);
     } else {  // ACLs and connection limits depend on a client's address, which can be preserved on loopback
       const bool preserved = host == hosts_.end() && ntohl(source) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET;
       broker = begin_connect(stored_address(door.broker), preserved ? source : 0);
@@ -169,7 +175,6 @@ class Carrier {
     send_at_once(client);
     send_at_once(broker);
     const std::uint64_t number = ++connections_;
-    const std::string name = host == hosts_.end() ? "?" : host->second;
     std::optional<FetchTap> tap;
     if (name.starts_with('n') && door.broker.port != plan::listener_port(plan::ListenerClass::control)) {
       tap.emplace(tapped_, json{{"follower", name}, {"leader", door.node}, {"connection", number}});
@@ -196,17 +201,27 @@ class Carrier {
     }
   }
 
-  void obey(Instant at) {
+  // The program that inspects messages gets a socket of its own, so that they do not wait for the nemesis.
+  void attach(const std::string& path) {
+    sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
+    path.copy(address.sun_path, sizeof address.sun_path - 1);
+    attached_ = Fd(::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0));
+    const int result = ::connect(attached_.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address);
+    ORDEAL_CHECK(result == 0, "connecting to {}: {}", path, std::strerror(errno));
+  }
+
+  void obey(int from, Instant at) {
     std::string text(kOrderMax, '\0');
-    const ssize_t got = ::recv(control_, text.data(), text.size(), 0);
+    const ssize_t got = ::recv(from, text.data(), text.size(), 0);
     if (got <= 0) ::_exit(0);  // the nemesis has gone
     text.resize(static_cast<std::size_t>(got));
     const json order = parse_json(text);
     if (order.contains("tap")) return tap(order["tap"]);
-    if (order.contains("echo")) return tell({{"event", "echo"}});
+    if (order.contains("attach")) return attach(order["attach"]);
+    if (order.contains("echo")) return tell(from, {{"event", "echo"}, {"requests", rules_.requests()}});
     if (order.contains("listen")) return listen(order["listen"], order.at("on"));
     if (order.contains("inspect_in")) {
-      inspector_.emplace(order["inspect_in"], [this](const json& event) { tell(event); });
+      inspector_.emplace(order["inspect_in"], [from](const json& event) { tell(from, event); });
       return;
     }
     if (order.contains("resume")) {
@@ -220,15 +235,16 @@ class Carrier {
     for (const auto& [number, session] : sessions_) session->conversation().disarm(id, at);
   }
 
-  void tell(const json& what) const {
+  static void tell(int to, const json& what) {
     const std::string text = what.dump();
-    if (::send(control_, text.data(), text.size(), MSG_NOSIGNAL) < 0) ::_exit(0);
+    if (::send(to, text.data(), text.size(), MSG_NOSIGNAL) < 0) ::_exit(0);
   }
 
   int control_;
+  Fd attached_;
   std::vector<Door> doors_;
   std::map<std::uint32_t, std::string> hosts_;
-  MessageRules rules_{[this](const json& what) { tell(what); }};
+  MessageRules rules_{[this](const json& what) { tell(control_, what); }};
   std::ofstream tap_file_;
   TappedTopic tapped_;
   std::optional<Inspector> inspector_;

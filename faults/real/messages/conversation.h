@@ -19,6 +19,8 @@ class Conversation {
   Conversation(const Conversation&) = delete;
   Conversation& operator=(const Conversation&) = delete;
 
+  const std::string& client() const { return requests_.sender(); }
+
   // What the sockets say. After gone() nothing can be sent to that side.
   void received(Side from, ByteView bytes, Instant now) { lane_from(from).take(bytes, now); }
   void ended(Side side, Instant now) { lane_from(side).end(now); }

@@ -20,7 +20,10 @@ void Inspector::offer(std::uint64_t connection, Conversation& conversation) {
     file << as_text(message) << std::flush;
     ORDEAL_CHECK(file.good(), "{} cannot be written", file_of(connection, from));
     inspected_.insert(connection);
-    report_({{"event", "inspect"}, {"connection", connection}, {"reply", from == Side::broker}});
+    report_({{"event", "inspect"},
+             {"connection", connection},
+             {"host", conversation.client()},
+             {"reply", from == Side::broker}});
   }
 }
 

@@ -39,6 +39,7 @@ bool Lane::swallows(const sim::MessageId& message) {
 }
 
 void Lane::begin(const sim::MessageId& message, ByteView) {
+  if (route_.requests && route_.from.starts_with('c')) rules_.count_request(route_.from, message.api, now_);
   if (lost_ || !muted_by_.empty()) return;
   swallow_ = swallows(message);
   if (swallow_) return;

@@ -41,6 +41,7 @@ class Lane final : public sim::Framer::Sink {
   ByteView inspect();          // returns the next message once, if it is complete and held for inspection
   void resume(Bytes message);  // replaces that message, and releases it
 
+  const std::string& sender() const { return route_.from; }
   bool ended() const { return ended_; }
   bool empty() const { return queue_.empty(); }
   bool full() const { return size_ > (kept_ > 0 ? kKeptMax : kPlainMax); }

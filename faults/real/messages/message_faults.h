@@ -2,7 +2,7 @@
 //
 // In the namespace of each node a rule of nftables leads every connection from another host to one of Kafka's ports to
 // a door of the carrier, which connects to the broker from inside. Clients and brokers see the addresses they always
-// saw, but that a broker sees its own as its clients'. The harness's host is not led there, so what it probes is the broker.
+// saw, except for those of a broker's peers. The harness's host is not led there, so what it probes is the broker.
 #pragma once
 
 #include <memory>
@@ -32,6 +32,7 @@ class MessageFaults {
   Status tap(const std::string& topic, const Uuid& id, const std::string& file) {
     return carrier_.send({{"tap", {{"topic", topic}, {"id", id.bytes}, {"file", file}}}});
   }
+  Status attach(const std::string& path) { return carrier_.send({{"attach", path}}); }
   const Fd& told() const { return carrier_.control(); }  // readable: take() has something, or the process is gone
   Result<nlohmann::json> take() { return carrier_.receive(); }  // what MessageRules tells
 

@@ -88,6 +88,12 @@ std::optional<MessageRule> MessageRules::strike(const sim::MessageId& message, c
   return std::nullopt;
 }
 
+void MessageRules::count_request(const std::string& host, const std::string& api, Instant now) {
+  auto& [count, last_ns] = requests_[host][api];
+  ++count;
+  last_ns = now.time_since_epoch().count();
+}
+
 void MessageRules::settle(const Touched& message, Fate fate, Duration after) {
   Tally& tally = tallies_[message.rule];
   --tally.waiting;

@@ -58,6 +58,11 @@ class MessageRules {
   void closed(const std::string& id) { ++tallies_[id].closed; }  // a connection that the rule had made mute
   void report();  // says of each disarmed rule whose messages are settled that it is over
 
+  // By host and API: the number of requests, and the time of the last one in nanoseconds.
+  using Requests = std::map<std::string, std::map<std::string, std::pair<std::uint64_t, std::int64_t>>>;
+  void count_request(const std::string& host, const std::string& api, Instant now);
+  [[nodiscard]] const Requests& requests() const { return requests_; }
+
  private:
   struct Tally {
     std::uint64_t touched = 0;
@@ -71,6 +76,7 @@ class MessageRules {
   std::function<void(const nlohmann::json&)> tell_;
   std::list<MessageRule> rules_;
   std::map<std::string, Tally> tallies_;
+  Requests requests_;
 };
 
 }  // namespace ordeal::nemesis

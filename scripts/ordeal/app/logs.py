@@ -9,12 +9,14 @@ from dataclasses import dataclass
 from typing import Any
 
 from ordeal.app.inputs import HEADER, POISON_HEADER, ids_in
+from ordeal.app.schemas.registry import Registry
 from ordeal.kafka.primitives import Malformed, Reader
 
 OFFSETS, TRANSACTIONS = "__consumer_offsets", "__transaction_state"
 VISIBLE = ("plain", "committed")  # the outcomes that a read_committed consumer sees; the others are "aborted" and "open"
 CONSUMER_GROUP_MEMBER, SHARE_GROUP_MEMBER = 5, 10  # kinds of key in __consumer_offsets
 PREPARE_COMMIT = 2  # a state in TransactionLogValue
+MARKER_KEYS = (b"\0\0\0\0", b"\0\0\0\1")
 OURS = re.compile(r"__|ordeal-\d+-\d{8}T\d{6}")  # internal topics, and those of the workload on an external cluster
 Partition = tuple[str, int]
 
@@ -52,6 +54,11 @@ class Record:
     @property
     def topic(self) -> str:
         return self.batch.topic
+
+    @property
+    def is_copied_marker(self) -> bool:
+        """Whether it has the key and the value of a control record, which a client should never deliver."""
+        return self.key in MARKER_KEYS and self.value is not None and len(self.value) == 6 and self.value.startswith(b"\0\0")
 
 
 @dataclass(slots=True)
@@ -93,6 +100,7 @@ class Logs:
         """Of the records in `input_topics`, only the keys and ids are stored."""
         self._input_topics = set(input_topics)
         self._keys: dict[str | None, bytes | None] = {}  # so that equal keys share their memory
+        self.registry: Registry | None = None  # decodes the values
         self.skewed_from_ms = skewed_from_ms  # see clocks.py
         self.records: dict[str, list[Record]] = defaultdict(list)  # by topic, in offset order within a partition
         self.sizes: Counter[str] = Counter()  # record counts per topic, including topics whose records are not stored
@@ -150,6 +158,8 @@ class Logs:
             else:
                 record.value = _bytes(row["value"])
             if topic not in (OFFSETS, TRANSACTIONS):
+                if self.registry and record.value:
+                    record.value = self.registry.as_json(record.value)
                 self.records[topic].append(record)
             elif record.key and record.value:  # tombstones are skipped
                 try:
@@ -179,7 +189,7 @@ class Logs:
         for _ in range(_size(value, "int32", compact)):
             topic = _text(value, compact)
             partitions += [(topic, value.number("int32")) for _ in range(_size(value, "int32", compact))]
-            _skip_tags(value, compact)
+            value.skip_tags(compact)
         self.decisions.append(Decision(producer, time_ms, partitions))
 
     def _internal(self, batch: Batch, offset: int, key: Reader, value: Reader) -> None:
@@ -213,12 +223,6 @@ def _text(reader: Reader, compact: bool = False) -> str:
     return reader.take(_size(reader, "int16", compact)).decode(errors="replace")
 
 
-def _skip_tags(reader: Reader, compact: bool) -> None:
-    for _ in range(reader.uvarint() if compact else 0):
-        reader.uvarint()
-        reader.take(reader.uvarint())
-
-
 def _generation(time_ms: int, version: int, value: Reader) -> Generation:
     """Reads Kafka's GroupMetadataValue."""
     compact, found = version >= 4, Generation(time_ms, {}, 0)
@@ -231,7 +235,7 @@ def _generation(time_ms: int, version: int, value: Reader) -> Generation:
         value.take(4 if version >= 1 else 0)  # rebalance timeout
         found.session_timeout_ms = max(found.session_timeout_ms, value.number("int32"))
         _, assignment = (Reader(value.take(_size(value, "int32", compact))) for _ in range(2))
-        _skip_tags(value, compact)
+        value.skip_tags(compact)
         if assignment.left:
             assignment.take(2)  # version
             for _ in range(assignment.number("int32")):

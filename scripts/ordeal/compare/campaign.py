@@ -77,6 +77,9 @@ class Campaign:
         if spec.situations and given.plan is None:  # the other side may not have that default
             words += ["--plan", "mixed"]
             spec = options.resolve(self._parser.parse_args(words))
+        if spec.app.get("steps") and given.plan is None and not (given.app_steps or side.startswith("app:")):
+            words += ["--plan", "app"]
+            spec = options.resolve(self._parser.parse_args(words))
         if spec.app and not spec.app["promise"]:
             raise usage("applications can be compared only against a stated guarantee", "add --promise, such as --promise at-least-once")
         runner.check_parallel(self._arguments, spec)

@@ -122,6 +122,11 @@ DESCRIPTIONS = {
     "pod.evict": ("nodes", "Evicts the node's Kubernetes pod, as a drain does. The step is skipped if a disruption budget forbids that."),
     "dns.delay": ("nodes", "Delays the DNS responses to a container or pod. It needs `by`."),
     "dns.fail": ("nodes", "Replaces the DNS responses to a container or pod with SERVFAIL."),
+    "app.request": (
+        "instances of your application",
+        "Gives their requests of one `api` an `outcome`: all of them, or the first `count`. With `reply`, the broker applies them first. "
+        "The `hold` starts with the first request, and without one the step is missed after `timeout`. Simulations do not support it.",
+    ),
 }
 
 PARAMETERS = {
@@ -148,6 +153,8 @@ PARAMETERS = {
     "one_in": "also reset the connection on one in this many writes (default 0: never)",
     "op": "the file operation to affect, such as `read`, `write`, `sync`, `rename` or `any`",
     "operation": "`write` (default), `read` or `all`",
+    "outcome": "an [error](injected-errors.md), which without `api` affects each API that can return it; `lose_response`; `hold` until "
+    "the fault is healed; or `drop`, which holds the message and then resets its connection",
     "path": "affect only files whose path contains this text",
     "percent": "a share from 0.1 to 100",
     "period": "the time between two changes of the clock (default 100ms)",
@@ -163,7 +170,7 @@ PARAMETERS = {
     "skip": "the number of matching operations or messages to let through first (default 0)",
     "timeout": "how long to wait for a clean stop, for the node to serve again, or for replicas to be reassigned (default 30s)",
     "timers": "`true` also makes the node's timeouts drift",
-    "topic": "the topic (default: the topic of the step's partition)",
+    "topic": "the topic (default: the topic of the step's partition; for `app.request`, any)",
     "transient": "`true` corrupts the data returned by `count` reads instead of the stored data",
     "unclean": "`true` requests an unclean election, which may choose any replica",
 }

@@ -132,9 +132,13 @@ def names_listeners(plan: dict[str, Any]) -> bool:
     return any(part.get("listeners") for part in _mappings([plan.get("steps"), plan.get("random")]))
 
 
+def faults_in(plan: dict[str, Any]) -> list[dict[str, Any]]:
+    """Returns every fixed and random step."""
+    return [part for part in _mappings([plan.get("steps"), plan.get("random")]) if "do" in part]
+
+
 def fault_kinds(plan: dict[str, Any]) -> list[str]:
-    """Returns the verb of every fixed and random step."""
-    return sorted({part["do"] for part in _mappings([plan.get("steps"), plan.get("random")]) if "do" in part})
+    return sorted({part["do"] for part in faults_in(plan)})
 
 
 def topic_changes(plan: dict[str, Any]) -> list[dict[str, str]]:

@@ -69,6 +69,7 @@ class Spec:
     rounds: list[str] = field(default_factory=list)  # of the situations' faults, if the plan lists them
     sought_finding: str = ""  # the workload ends when a situation has shown it
     rounds_max: int = 0  # it also ends after this many rounds, unless that is 0
+    repeats_app_steps: bool = False  # until the time is up
 
     @property
     def all_faults(self) -> list[str]:

@@ -8,6 +8,7 @@ from pathlib import Path
 
 from ordeal import paths
 from ordeal.app.checking import properties as app_properties
+from ordeal.app.declared import steps as app_steps
 from ordeal.config import catalog
 from ordeal.interception import possible_errors
 from ordeal.situations import catalog as situations
@@ -135,6 +136,7 @@ def pages(commands: list[Command]) -> dict[Path, str]:
         "situation_properties": situation_verdict.PROPERTIES,
         "known_defects": KNOWN_DEFECTS,
         "possible_errors": possible_errors,
+        "app_steps": app_steps,
         "app_properties": app_properties.ALL,
         "sets": json.loads(GUARANTEE_RULES.read_text(encoding="utf-8"))["sets"],
     }

@@ -19,6 +19,7 @@ from ordeal.trial import options
 
 OF_ONE_TRIAL = ("--plan", "--scenario", "--time", "--seed", "--out")
 CONSENT = ("--yes", "--allow-shared")  # a stored trial cannot give it
+REPETITIONS = 3  # of rounds and steps, which depend on timing
 SCENARIO_KEYS = ("cluster", "workload", "script")
 
 
@@ -82,6 +83,11 @@ def of_trial(run: Path, in_situation: bool) -> Case:
     document = {key: fields[key] for key in ("promises", "loss", "cluster", "workload", "app") if fields.get(key)}
     if "app" in document:
         document["app"] |= {"folder": spec["app"]["folder"]}
+    if spec.get("app", {}).get("steps"):
+        rows = [row for row in documents.document(run / "verdict.json", app_steps=list)["app_steps"] if row["reached"]]
+        rows = [row for row in rows if row["violated"]] or rows
+        case = Case(options.without(arguments, "--app-steps"), document).with_value("app.steps", [row["name"] for row in rows])
+        return case.lasting(min(spec["time_s"], REPETITIONS * sum(row["duration_s"] for row in rows)))
     if spec.get("situations") and (in_situation or targets.find(trial["target"]).controlled):
         document["situations"] = spec["situations"]
     else:

@@ -61,7 +61,7 @@ def write(result: Result, directory: Path) -> Path:
 
 
 def _procedure(case: Case) -> list[str]:
-    steps = []
+    steps = [f"The application is taken through the step {name}." for name in case.get("app.steps") or []]
     for text in (text for text in case.get("rounds") or [] if text != reductions.IDLE):
         steps += [catalog.ROUNDS[text]] if text in catalog.ROUNDS else [step.describe() for step in composed.parse(text, MAX_NODES)]
         steps.append("The remaining faults are healed, and the preferred replicas are elected.")

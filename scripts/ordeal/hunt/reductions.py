@@ -6,7 +6,7 @@ from typing import Any, TypeVar
 
 from ordeal.arguments import seconds_of
 from ordeal.campaign.documents import Row
-from ordeal.hunt.case import Case
+from ordeal.hunt.case import REPETITIONS, Case
 from ordeal.situations import catalog
 from ordeal.situations.composed import END, INSTANT
 
@@ -14,7 +14,6 @@ Item = TypeVar("Item")
 Fails = Callable[[Case], bool]
 IDLE = "idle"
 SHORTEST_S, AFTER_FAULTS_S, FIRST_FAULT_S = 10, 5, 2
-REPETITIONS = 3  # of the rounds, which depend on timing
 
 
 def time_of(case: Case) -> float:
@@ -64,6 +63,7 @@ def reduce(case: Case, fails: Fails) -> Case:
         steps = [(number, step.strip()) for number, text in enumerate(case.get("rounds") or []) for step in text.split(",")]
         chosen = [at for at, (_, step) in enumerate(steps) if step.startswith(f"{END} ") == ends]
         case = reduced(chosen, functools.partial(_with_round_steps, case, steps, chosen), singly=True)
+    case = reduced(case.get("app.steps") or [], lambda left: case.with_value("app.steps", left) if left else case)
     case = reduced(case.get("script") or [], functools.partial(case.with_value, "script"))
     if case.get("steps") is not None:
         case = reduced(case.get("steps"), functools.partial(_with_plan_steps, case))
@@ -105,4 +105,4 @@ def _without_lead_time(case: Case) -> Case:
 def size_of(case: Case) -> int:
     """Returns the number of steps. A named round counts as one."""
     of_rounds = sum(text.count(",") + 1 for text in case.get("rounds") or [] if text != IDLE)
-    return of_rounds + len(case.get("steps") or case.get("script") or [])
+    return of_rounds + len(case.get("steps") or case.get("script") or case.get("app.steps") or [])

@@ -8,6 +8,7 @@ from typing import Literal
 
 from ordeal.errors import usage
 from ordeal.interception import messages
+from ordeal.interception.proxy import CLIENTS
 from ordeal.kafka import codec, schema
 from ordeal.kafka.error_codes import Error
 
@@ -70,7 +71,7 @@ def check_seconds(name: str, value: float) -> None:
 
 @dataclasses.dataclass(frozen=True, eq=False)
 class Rule:
-    action: Literal["fail", "lose_response", "delay", "hold", "expect"]
+    action: Literal["fail", "lose_response", "delay", "hold", "drop", "expect"]
     api: str
     topic: str
     client: str
@@ -78,6 +79,7 @@ class Rule:
     applied: bool = True  # the broker handles the request first
     error: Error = Error.NONE
     seconds: float = 0
+    hosts: tuple[str, ...] = (CLIENTS,)
 
     def __post_init__(self) -> None:
         if self.api not in (apis := schema.apis()):

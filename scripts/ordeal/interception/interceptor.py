@@ -11,7 +11,7 @@ from typing import Any
 from ordeal.interception import messages, possible_errors
 from ordeal.interception.faults import NAMED_IN_RESPONSE, Fault, Rule
 from ordeal.interception.messages import Request
-from ordeal.interception.proxy import CLIENTS, HOLD, Proxy
+from ordeal.interception.proxy import HOLD, Proxy
 from ordeal.interception.refusals import Refusal
 from ordeal.kafka.codec import Values
 from ordeal.kafka.error_codes import first_error, name_of
@@ -20,6 +20,7 @@ from ordeal.kafka.primitives import Malformed
 
 @dataclasses.dataclass
 class _Exchange:
+    host: str
     request: Request
     rules: list[Rule]  # that were in effect when the request arrived
     refusal: Refusal | None = None
@@ -27,6 +28,7 @@ class _Exchange:
 
 @dataclasses.dataclass
 class _Held:
+    host: str
     file: Path
     resume: Callable[..., None]
 
@@ -41,7 +43,7 @@ class Interceptor:
         self._faults: dict[Rule, Fault] = {}
         self._releases: dict[Rule, list[Callable[[], None]]] = defaultdict(list)
         self._exchanges: dict[tuple[int, int], _Exchange] = {}  # by connection and correlation id
-        self._armed: set[str] = set()
+        self._armed: set[tuple[str, str]] = set()  # hosts and APIs
         proxy.on_event = self._on_event
         proxy.send(inspect_in=str(directory))
 
@@ -66,12 +68,13 @@ class Interceptor:
     def _arm(self) -> None:
         """The messages of other APIs do not leave the proxy."""
         self._exchanges = {key: one for key, one in self._exchanges.items() if one.refusal or any(map(self._is_active, one.rules))}
-        needed = {rule.api for rule in self._faults if self._is_active(rule)} | {one.request.api.name for one in self._exchanges.values()}
-        for api in needed - self._armed:
-            self._proxy.arm(api, HOLD, "", CLIENTS, reply=True, api=api, inspect=True)  # first, so that no response is missed
-            self._proxy.arm(api, HOLD, CLIENTS, "", reply=False, api=api, inspect=True)
-        for api in self._armed - needed:
-            self._proxy.send(disarm=api)
+        needed = {(host, rule.api) for rule in self._faults if self._is_active(rule) for host in rule.hosts}
+        needed |= {(one.host, one.request.api.name) for one in self._exchanges.values()}
+        for host, api in needed - self._armed:
+            self._proxy.arm(f"{host} {api}", HOLD, "", host, reply=True, api=api, inspect=True)  # first, so that no response is missed
+            self._proxy.arm(f"{host} {api}", HOLD, host, "", reply=False, api=api, inspect=True)
+        for host, api in self._armed - needed:
+            self._proxy.send(disarm=f"{host} {api}")
         self._armed = needed
 
     def _on_event(self, event: dict[str, Any]) -> None:
@@ -85,7 +88,7 @@ class Interceptor:
                 response.unlink(missing_ok=True)
             else:
                 handle, file = (self._on_response, response) if event["reply"] else (self._on_request, request)
-                held = _Held(file, functools.partial(self._proxy.send, resume=connection, reply=event["reply"]))
+                held = _Held(event["host"], file, functools.partial(self._proxy.send, resume=connection, reply=event["reply"]))
                 try:
                     handle(connection, held)
                 except Malformed:  # its receiver will report that
@@ -94,15 +97,19 @@ class Interceptor:
 
     def _on_request(self, connection: int, held: _Held) -> None:
         request = Request(held.file.read_bytes())
-        exchange = _Exchange(request, [rule for rule in self._faults if rule.api == request.api.name])
+        exchange = _Exchange(
+            held.host, request, [rule for rule in self._faults if rule.api == request.api.name and held.host in rule.hosts]
+        )
         if request.has_response:
             self._exchanges[connection, request.correlation] = exchange
-        due = [rule for rule in exchange.rules if not rule.acts_on_response or (rule.action == "expect" and not request.has_response)]
+        due = [rule for rule in exchange.rules if not rule.acts_on_response]
         if (rule := self._fire(due, request, None)) and rule.action == "fail":
             if not request.has_response:  # with acks=0, a broker reports an error by closing the connection
                 return held.resume(reset=True)
             exchange.refusal = self._refusal(rule, request)
             held.file.write_bytes(request.encode(rest) if (rest := exchange.refusal.remainder()) else request.placeholder())
+        if not request.has_response:
+            self._fire([one for one in exchange.rules if one.action == "expect" and one.acts_on_response], request, None)
         self._forward(rule, held)
 
     def _on_response(self, connection: int, held: _Held) -> None:
@@ -149,14 +156,14 @@ class Interceptor:
         return ""
 
     def _forward(self, rule: Rule | None, held: _Held) -> None:
-        if not rule or rule.action not in ("delay", "hold"):
+        if not rule or rule.action not in ("delay", "hold", "drop"):
             return held.resume(reset=bool(rule and rule.action == "lose_response"))
         once = threading.Lock()  # a second command would release the connection's next message
 
         def release() -> None:
             timer.cancel()
             if once.acquire(blocking=False):
-                held.resume()
+                held.resume(reset=rule.action == "drop")
 
         timer = threading.Timer(rule.seconds, release)
         timer.daemon = True

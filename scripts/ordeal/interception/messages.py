@@ -8,7 +8,7 @@ from typing import Any, TypeVar
 
 from ordeal.kafka import codec, schema
 from ordeal.kafka.connection import API_VERSIONS
-from ordeal.kafka.primitives import ZERO_ID, Malformed, Reader, of_bytes
+from ordeal.kafka.primitives import ZERO_ID, Malformed, Reader, of_bytes, sized
 
 Node = TypeVar("Node", schema.Message, schema.Field)
 
@@ -39,10 +39,6 @@ def _elements(value: Any) -> Iterator[Any]:
     return filter(None, value if isinstance(value, list) else [value])
 
 
-def _framed(data: bytes) -> bytes:
-    return struct.pack(">i", len(data)) + data
-
-
 def correlation_of(response: bytes) -> int:
     return int(struct.unpack_from(">i", response, 4)[0])
 
@@ -57,9 +53,7 @@ class Request:
         if self.version not in self.api.versions:
             raise Malformed(f"{self.api.name} has no version {self.version}")
         self.client = of_bytes(reader.take(max(0, reader.number("int16"))))
-        for _ in range(reader.uvarint() if self.version in self.api.request.flexible else 0):
-            reader.uvarint()
-            reader.take(reader.uvarint())
+        reader.skip_tags(self.version in self.api.request.flexible)
         self._header = frame[4 : len(frame) - reader.left]
         self._response_header = frame[8:12] + b"\0" * (self.version in self.api.response.flexible and key != API_VERSIONS)
         self.body = codec.decode(self.api.request, self.version, reader.take(reader.left))
@@ -74,17 +68,17 @@ class Request:
         return self.body.get("Acks") != 0
 
     def encode(self, body: codec.Values) -> bytes:
-        return _framed(self._header + codec.encode(self.api.request, self.version, body))
+        return sized(self._header + codec.encode(self.api.request, self.version, body))
 
     def placeholder(self) -> bytes:
         """A request without effect. Its response marks the place of a refusal among the connection's other responses."""
-        return _framed(struct.pack(">hhih", API_VERSIONS, 0, self.correlation, 0))
+        return sized(struct.pack(">hhih", API_VERSIONS, 0, self.correlation, 0))
 
     def decode_response(self, frame: bytes) -> codec.Values:
         return codec.decode(self.api.response, self.version, frame[4 + len(self._response_header) :])
 
     def encode_response(self, body: codec.Values) -> bytes:
-        return _framed(self._response_header + codec.encode(self.api.response, self.version, body))
+        return sized(self._response_header + codec.encode(self.api.response, self.version, body))
 
 
 def _is_topic(field: schema.Field) -> bool:

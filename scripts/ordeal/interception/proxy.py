@@ -1,4 +1,4 @@
-"""Runs the message proxy of the nemesis on loopback ports, without privileges."""
+"""Controls the message proxy of a trial, or runs one on loopback ports without privileges."""
 
 import contextlib
 import json
@@ -24,23 +24,23 @@ class Listener(NamedTuple):
     control: bool = False  # whether it carries the controllers' protocol
 
 
+class Requests(NamedTuple):
+    total: int
+    last_ns: int
+
+
 class Proxy:
     """It is thread-safe, and send() never blocks, because the proxy may itself be waiting for an event to be read."""
 
-    def __init__(self, listeners: Sequence[Listener], nodes_by_address: Mapping[str, str]):
+    def __init__(self, control: socket.socket):
+        self.requests: dict[str, dict[str, Requests]] = {}  # of a trial's clients by host and API, as of the last flush()
         self.on_event: Callable[[dict[str, Any]], None] = lambda event: None
         self._commands: queue.SimpleQueue[bytes] = queue.SimpleQueue()
         self._flushing, self._echoed = threading.Lock(), threading.Semaphore(0)
         self._error: Exception | None = None
         self._is_closed = False
-        self._control, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
-        rows = [{"fd": one.bound.fileno(), "node": str(one.node), "port": one.port, "control": one.control} for one in listeners]
-        command = [str(paths.binary("ordeal-nemesis")), "--proxy", json.dumps({"listeners": rows, "hosts": nodes_by_address})]
-        with theirs:
-            for end in (self._control, theirs):
-                end.setblocking(True)  # despite socket.setdefaulttimeout()
-            inherited = [one.bound.fileno() for one in listeners]
-            self.process = subprocess.Popen(command, stdin=theirs.fileno(), pass_fds=inherited, start_new_session=True)
+        self._control = control
+        control.setblocking(True)  # despite socket.setdefaulttimeout()
         self._threads = [threading.Thread(target=work, daemon=True) for work in (self._read, self._write)]
         for thread in self._threads:
             thread.start()
@@ -61,8 +61,8 @@ class Proxy:
 
     def close(self) -> None:
         self._is_closed = True
-        with self._control, self.process:
-            self.process.kill()
+        with self._control:
+            self._control.shutdown(socket.SHUT_RDWR)
             self._commands.put(b"")
             for thread in self._threads:
                 thread.join()
@@ -71,11 +71,12 @@ class Proxy:
         try:
             while packet := self._control.recv(PACKET_MAX):
                 if (event := json.loads(packet))["event"] == "echo":
+                    self.requests = {host: {api: Requests(*row) for api, row in of.items()} for host, of in event["requests"].items()}
                     self._echoed.release()
                 else:
                     self.on_event(event)
             raise EOFError("its process has exited")
-        except Exception as error:  # flush() raises it in the thread of the test
+        except Exception as error:  # flush() raises it in the caller's thread
             self._error = error
             self._echoed.release()
 
@@ -83,3 +84,20 @@ class Proxy:
         with contextlib.suppress(ConnectionError):  # _read() reports the exit
             for command in iter(self._commands.get, b""):
                 self._control.send(command, socket.MSG_NOSIGNAL)
+
+
+class LoopbackProxy(Proxy):
+    def __init__(self, listeners: Sequence[Listener], nodes_by_address: Mapping[str, str]):
+        ours, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+        rows = [{"fd": one.bound.fileno(), "node": str(one.node), "port": one.port, "control": one.control} for one in listeners]
+        command = [str(paths.binary("ordeal-nemesis")), "--proxy", json.dumps({"listeners": rows, "hosts": nodes_by_address})]
+        with theirs:
+            theirs.setblocking(True)
+            inherited = [one.bound.fileno() for one in listeners]
+            self.process = subprocess.Popen(command, stdin=theirs.fileno(), pass_fds=inherited, start_new_session=True)
+        super().__init__(ours)
+
+    def close(self) -> None:
+        with self.process:
+            super().close()
+            self.process.kill()

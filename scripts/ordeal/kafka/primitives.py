@@ -41,6 +41,11 @@ class Reader:
             if shift > 63:
                 raise Malformed(f"a number of more than 64 bits at {self.at}")
 
+    def skip_tags(self, flexible: bool) -> None:
+        for _ in range(self.uvarint() if flexible else 0):
+            self.uvarint()
+            self.take(self.uvarint())
+
     def varint(self) -> int:
         value = self.uvarint()
         return (value >> 1) ^ -(value & 1)
@@ -68,6 +73,10 @@ def uvarint(value: int) -> bytes:
 
 def varint(value: int) -> bytes:
     return uvarint((value << 1) ^ (value >> 63))
+
+
+def sized(data: bytes) -> bytes:
+    return number("int32", len(data)) + data
 
 
 def to_id(text: str) -> bytes:

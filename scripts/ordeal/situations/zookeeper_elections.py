@@ -12,6 +12,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any
 
 from ordeal.kafka.admin import Dial, Endpoint
+from ordeal.kafka.primitives import sized
 from ordeal.situations.outcomes import NotReached
 
 REASSIGNMENT, ELECTION = "/admin/reassign_partitions", "/admin/preferred_replica_election"
@@ -53,7 +54,7 @@ class ZooKeeperElections:
         try:
             with self._dial(random.choice(self._servers), TIMEOUT_S) as sock, sock.makefile("rb") as received:
                 sock.settimeout(TIMEOUT_S)
-                _exchange(sock, received, struct.pack(">iqiq", 0, 0, 1000 * TIMEOUT_S, 0) + _sized(bytes(16)) + b"\0")
+                _exchange(sock, received, struct.pack(">iqiq", 0, 0, 1000 * TIMEOUT_S, 0) + sized(bytes(16)) + b"\0")
                 yield call
                 call(CLOSE, b"")
         except (OSError, struct.error) as error:
@@ -64,8 +65,8 @@ def _request(call: Call, path: str, partitions: list[dict[str, Any]]) -> bool:
     """Waits until the controller has deleted the znode. Returns false if an earlier request is still in progress."""
     if not partitions:
         return True
-    name, data = _sized(path.encode()), _sized(json.dumps({"version": 1, "partitions": partitions}).encode())
-    acl = struct.pack(">ii", 1, ALL_PERMISSIONS) + _sized(b"world") + _sized(b"anyone")
+    name, data = sized(path.encode()), sized(json.dumps({"version": 1, "partitions": partitions}).encode())
+    acl = struct.pack(">ii", 1, ALL_PERMISSIONS) + sized(b"world") + sized(b"anyone")
     if call(CREATE, name + data + acl + struct.pack(">i", 0)):
         return False
     deadline = time.monotonic() + CONTROLLER_S
@@ -74,10 +75,6 @@ def _request(call: Call, path: str, partitions: list[dict[str, Any]]) -> bool:
     return True
 
 
-def _sized(data: bytes) -> bytes:
-    return struct.pack(">i", len(data)) + data
-
-
 def _exchange(sock: socket.socket, received: io.BufferedReader, request: bytes) -> bytes:
-    sock.sendall(_sized(request))
+    sock.sendall(sized(request))
     return received.read(struct.unpack(">I", received.read(4))[0])

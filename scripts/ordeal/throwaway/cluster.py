@@ -271,10 +271,10 @@ class Cluster:
         self._listen(True, *commands)
 
     def _start_proxy(self) -> None:
-        from ordeal.interception.proxy import Listener, Proxy
+        from ordeal.interception.proxy import Listener, LoopbackProxy
 
         listeners = [Listener(*fields) for fields in self._proxied]
-        self._proxy = Proxy(listeners, {f"{SOURCE_PREFIX}{node}": str(node) for node in range(1, self.nodes + 1)})
+        self._proxy = LoopbackProxy(listeners, {f"{SOURCE_PREFIX}{node}": str(node) for node in range(1, self.nodes + 1)})
         self._cleanup.callback(self._proxy.close)
         for listener in listeners:
             listener.bound.close()  # so that connections are refused if the proxy dies

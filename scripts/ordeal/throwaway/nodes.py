@@ -1,6 +1,5 @@
 """The processes of a test broker."""
 
-import contextlib
 import os
 import select
 import signal
@@ -18,7 +17,7 @@ QUIET = subprocess.DEVNULL
 
 
 class Nodes:
-    """No process is reaped before close(), so that the ids that the watchdog has cannot pass to other processes."""
+    """No process is reaped before the watchdog, so that the ids that it has cannot pass to other processes."""
 
     def __init__(self, directory: Path, is_temporary: bool, commands: dict[int, list[str]]):
         self._directory, self._is_temporary, self._commands = directory, is_temporary, commands
@@ -65,7 +64,8 @@ class Nodes:
 
     def pause(self, node: int) -> None:
         os.kill(self.latest[node].pid, signal.SIGSTOP)
-        _status(self.latest[node], os.WSTOPPED)
+        if (status := _status(self.latest[node], os.WSTOPPED)) and status.si_code != os.CLD_STOPPED:
+            raise usage(f"node {node} cannot be paused, because it is not running", "restart it first")
 
     def resume(self, node: int) -> None:
         os.kill(self.latest[node].pid, signal.SIGCONT)
@@ -83,13 +83,15 @@ class Nodes:
         try:
             if not self._is_temporary:  # temporary data needs no clean shutdown
                 for child in children:
-                    child.terminate()
-                    child.send_signal(signal.SIGCONT)
-                with contextlib.suppress(subprocess.TimeoutExpired):  # acknowledged writes are already on disk
-                    for child in children:
-                        child.wait(STOP_S)
+                    os.kill(child.pid, signal.SIGTERM)  # the methods of Popen would reap it
+                    os.kill(child.pid, signal.SIGCONT)
+                until = time.monotonic() + STOP_S  # acknowledged writes are already on disk
+                while not all(_status(child, os.WNOHANG) for child in children) and time.monotonic() < until:
+                    time.sleep(POLL_S / 10)
         finally:
-            for child in (*children, self._watchdog):
+            for child in children:
+                os.kill(child.pid, signal.SIGKILL)
+            for child in (self._watchdog, *children):
                 with child:
                     child.kill()
 

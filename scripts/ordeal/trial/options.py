@@ -22,7 +22,7 @@ from ordeal.injection import security
 from ordeal.targets.external import command
 from ordeal.targets.external import consent
 from ordeal.targets.external import ExternalCluster
-from ordeal.trial import availability, situation_options, until_checked
+from ordeal.trial import app_options, availability, situation_options, until_checked
 
 CLUSTER_PROMISES = ("declared", "durable", "ordered", "idempotent", "exactly-once", "client")
 PROMISES = (*CLUSTER_PROMISES, *declaration.PROMISES[1:])
@@ -33,8 +33,8 @@ PLAN_WORKLOAD, PLAN_CLUSTER = plan_keys("workload"), plan_keys("cluster")
 
 def add_trial_options(p) -> None:
     """Options without a default here have one in DEFAULTS; None means `not given`, so that a plan may decide."""
-    p.add_argument("--time", metavar="T", help=f"how long the workload and the faults run, such as 90s or 2m (default {DEFAULTS['time']})")
-    p.add_argument("--plan", metavar="FILE|NAME", help="the fault plan: a file, or a name from `./ordeal plans` (default situations where it applies, app with --app, and otherwise mixed)")
+    p.add_argument("--time", metavar="T", help=f"how long the workload and the faults run, such as 90s or 2m (default {DEFAULTS['time']}; about 3m for the steps of an application)")
+    p.add_argument("--plan", metavar="FILE|NAME", help="the fault plan: a file, or a name from `./ordeal plans` (default situations where it applies, and otherwise mixed; with --app, app-steps or app)")
     targets.add_choice(p, for_trials=True)
     app_flags.add_command(p)
     p.add_argument("--promise", "--guarantee", choices=PROMISES, help="the set of guarantees to check (default: those that the configuration provides); with --app, "
@@ -195,6 +195,7 @@ def resolve(arguments) -> Spec:
     if arguments.until_checked is not None:
         spec.until_checked, spec.steps = until_checked.properties_of(arguments.until_checked, spec), [step["id"] for step in plan.get("steps", [])]
     situation_options.apply(spec, arguments, source)
+    app_options.apply(spec, arguments, source)
     _check(spec, arguments)
     if not scenario:
         _reject_ignored(spec, arguments, source)

@@ -116,11 +116,8 @@ class Trial:
         s, target = self.spec, self.target
         parts = [f"ordeal trial {s.name}", *([target.title] if s.target != targets.DEFAULT else [])]
         parts.append(count(s.nodes, "broker") + (f" ({s.durability})" if target.controlled else ""))
-        parts += (
-            [f"scenario {s.plan_name}"]
-            if s.script
-            else [f"plan {s.plan_name}", f"{'' if s.until_checked is None else 'up to '}{s.time_s:g} s"]
-        )
+        may_end_early = s.until_checked is not None or bool(s.app.get("steps") and not s.repeats_app_steps)
+        parts += [f"scenario {s.plan_name}"] if s.script else [f"plan {s.plan_name}", f"{'up to ' * may_end_early}{s.time_s:g} s"]
         self.terminal.line(" · ".join([*parts, f"seed {s.seed}", *(f"mutation {name}" for name in s.mutations)]))
 
     def _prepare(self) -> None:
@@ -251,13 +248,17 @@ class Trial:
             self.terminal.live(
                 "drive", f"{clock(now - began)}  {self.app.line() if self.app else live.line(now)}{reached}", live.below(now)
             )
-            time.sleep(TICK_S)
+            if not (self.app and self.app.steps):
+                time.sleep(TICK_S)
+            elif not self.app.steps.run_next(began + s.time_s):
+                break
         self.monitor.tick()
         took, ok = time.monotonic() - began, live.total("ok")
         writes = f"{ok / max(0.1, took):,.0f} writes/s · {ok:,} ok · {live.total('info'):,} unknown · {live.total('fail'):,} failed"
         self.terminal.phase("drive", f"{clock(took)}  {self.app.line() if self.app else writes} · {live.fault_words()}")
-        if goal:
+        if goal or (self.app and self.app.steps):
             self.time_s = round(took, 1)
+        if goal:
             state = f"ended while waiting for {goal.waiting_for}" if goal.waiting_for else "sufficient, and the plan is done"
             self.terminal.phase("evidence", state)
         if alarm():
@@ -301,6 +302,8 @@ class Trial:
         self.phases["heal"] = time.monotonic_ns()
         if self._situations:
             self._situations.stop_faults()
+        if self.app and self.app.wire:
+            self.app.wire.stop_waiting()
         pending = self.monitor.nemesis.send("script.stop" if self.spec.script else "plan.stop")
         reply = self.monitor.wait_while(pending, "heal", "healing active faults", max(self.target.converge_s, self.target.start_s) + 10)
         self.unmet += reply.get("unproven", [])

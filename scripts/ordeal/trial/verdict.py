@@ -17,7 +17,7 @@ from ordeal.trial import availability, known_defects, situation_verdict
 from ordeal.trial.outcome import demote
 
 COLOURS = {"pass": "green", "fail": "red", "unknown": "yellow"}
-STORY_WIDTH = 100
+STORY_WIDTH, STEPS_SHOWN = 100, 8
 # Properties that the one-line tally of a pass names, and the word it uses.
 TALLY = (("lost-write", "lost"), ("duplicate", "duplicated"), ("nonmonotonic-send", "reordered"))
 NEVER_RECOVERED_BEFORE = "every fault was healed, but "  # how earlier versions began that reason
@@ -191,6 +191,7 @@ def _details(kind: str, verdict: dict) -> list[str]:
             lines.append(f"plan steps active then: {', '.join(violation['faults'])}")
     if len(broken) > 1:
         lines.append("also violated: " + "; ".join(v.get("title", v.get("property", "?")) for v in broken[1:4]))
+    lines += [f"step {step['name']}: {step['outcome']}" for step in verdict.get("app_steps", []) if step["violated"]][:STEPS_SHOWN]
     allowed = [p for p in verdict.get("properties", []) if p.get("status") == "allowed" and p.get("count")]
     if allowed:
         lines.append("observed, but allowed by the configuration: " + ", ".join(f"{p['count']} {p['name']}" for p in allowed))

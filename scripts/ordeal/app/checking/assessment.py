@@ -17,11 +17,12 @@ from ordeal.app.checking.properties import (
     DUPLICATED_IN_SINK,
     LOST,
     OF_ABORTED,
+    OF_RECOVERY,
     REORDERED,
-    STUCK,
     WITHOUT_COMMIT,
     Property,
 )
+from ordeal.app.checking.step_results import StepResults
 from ordeal.app.declared.declaration import PROMISES, SINK
 from ordeal.app.logs import VISIBLE
 from ordeal.app.recorded.evidence import Evidence
@@ -37,7 +38,7 @@ RECENT_OUTPUT_MS, RECENT_COMMIT_MS = 1500, 6000
 CLUSTER_LOSSES = ("lost-write", "vanished-read", "inconsistent-offsets")  # after any of these, even if allowed, no application is blamed
 FAULT_INDEPENDENT = (WITHOUT_COMMIT, OF_ABORTED, AHEAD)  # these can be violated without a fault
 LOSSES, DUPLICATES = {LOST, properties.STATE_LOW}, {DUPLICATED, DUPLICATED_IN_SINK, properties.STATE_HIGH}
-OF_ANY_GUARANTEE = (*LOSSES, *DUPLICATES, STUCK)  # a trial without --promise can fail by these
+OF_ANY_GUARANTEE = (*LOSSES, *DUPLICATES, *OF_RECOVERY)  # a trial without --promise can fail by these
 NO_FAULT = "no fault was injected while the application was processing records"
 NO_KILL = "no instance was killed while it was processing records, so its recovery from its own state was not tested"
 
@@ -51,11 +52,12 @@ class Result:
 
     @property
     def inputs(self) -> int:
-        return len({finding.input.id for finding in self.findings})
+        return len({finding.subject for finding in self.findings})
 
     @property
     def description(self) -> str:
-        return f"{count(self.inputs, 'input')} {self.of.violation}"
+        stages = sorted({finding.stage for finding in self.findings} - {""})
+        return f"{count(self.inputs, self.of.unit)} {self.of.violation}" + f" by {' and '.join(stages)}" * bool(stages)
 
 
 class Assessment:
@@ -74,6 +76,7 @@ class Assessment:
         self.results = [self._check(one) for one in properties.ALL if one.listed(evidence)]
         findings = {result.of: result.findings for result in self.results}
         self.explainer = Explainer(evidence, disruptions, Causes(evidence, disruptions, findings[LOST], findings[AHEAD]))
+        self.steps = StepResults(evidence, disruptions)
         self.upheld = [promise for promise in PROMISES if self._is_upheld(promise)]
         self.promise = evidence.promise or next(iter(self.upheld), "")
         self.required = [result for result in self.results if self._is_required(result.of)]
@@ -99,7 +102,7 @@ class Assessment:
     def _is_upheld(self, promise: str) -> bool:
         if promise == "effectively-once" and SINK not in self.evidence.destinations:
             return False
-        parts = [result for result in self.results if promise in result.of.guarantees and result.of not in (REORDERED, STUCK)]
+        parts = [result for result in self.results if promise in result.of.guarantees and result.of not in (REORDERED, *OF_RECOVERY)]
         return not any(result.findings or result.doubts for result in parts)
 
     def _is_required(self, of: Property) -> bool:
@@ -109,7 +112,7 @@ class Assessment:
             return self.promise in of.guarantees
         # No guarantee was requested and none was upheld. Only what every guarantee forbids is a violation.
         found = {result.of for result in self.results if result.findings}
-        return of is STUCK or (of in LOSSES | DUPLICATES and bool(found & LOSSES) and bool(found & DUPLICATES))
+        return of in OF_RECOVERY or (of in LOSSES | DUPLICATES and bool(found & LOSSES) and bool(found & DUPLICATES))
 
     def _faults_in_processing(self) -> list[Disruption]:
         """If there are neither output times nor commits, only the end of the warm-up shows that the application was processing."""
@@ -146,7 +149,8 @@ class Assessment:
         return [doubt for one in parts for doubt in one.doubts if doubt not in self.doubts]
 
     def notes(self) -> list[str]:
-        evidence, notes = self.evidence, list(self.evidence.notes)
+        evidence, notes = self.evidence, [*self.steps.notes(), *self.evidence.notes]
+        notes += [f"the application writes with acks={acks}, which can lose outputs" for acks in evidence.acks if acks >= 0]
         if not evidence.promise:
             seen = [result for result in self.results if result.findings and result not in self.required and result.of.guarantees]
             for result in seen:
@@ -161,7 +165,7 @@ class Assessment:
             )
         if unchecked := max((state.unchecked_keys for state in evidence.states), default=0):
             notes.append(f"the state of {count(unchecked, 'key')} was not checked to its end, because it is not known which inputs count")
-        if messages := self.disruptions.messages_at_kills():
+        if not evidence.steps and (messages := self.disruptions.messages_at_kills()):
             notes.append(f"an instance was killed before each of these messages had arrived: {', '.join(dict.fromkeys(messages))}")
         notes += self.explainer.shared_ids
         if 2 * self.faults_in_processing < len(self.disruptions.faults):
@@ -204,7 +208,7 @@ class Assessment:
     def episodes(self, result: Result) -> list[Row]:
         groups: list[list[Finding]] = []
         for finding in result.findings:
-            if not groups or (finding.from_ms - groups[-1][-1].from_ms > EPISODE_GAP_MS and result.of not in (*FAULT_INDEPENDENT, STUCK)):
+            if not groups or self._are_apart(result.of, groups[-1][-1], finding):
                 groups.append([])
             groups[-1].append(finding)
         explained = [(group, *self._explain(result.of, group)) for group in groups]
@@ -213,6 +217,11 @@ class Assessment:
             self._episode(replace(result, findings=group), result in self.violated, finding, explanation)
             for group, finding, explanation in explained[:EPISODES_MAX]
         ]
+
+    def _are_apart(self, of: Property, earlier: Finding, later: Finding) -> bool:
+        if of in (*FAULT_INDEPENDENT, *OF_RECOVERY):
+            return earlier.absence != later.absence
+        return later.from_ms - earlier.from_ms > EPISODE_GAP_MS or self.steps.step_of(of, earlier) != self.steps.step_of(of, later)
 
     def _explain(self, of: Property, group: list[Finding]) -> tuple[Finding, Explanation]:
         # The last duplicate of an episode lies nearest to what interrupted the application.
@@ -227,13 +236,17 @@ class Assessment:
             then = self.disruptions.during(from_ns, to_ns)  # a duplicate or a total may be written much later
         done = "; ".join(f"{one.description} at {self.disruptions.moment(one.from_ns)}" for one in then)
         around = [f"Faults at that time: {done}." if then else "No fault was active at that time."] if with_faults else []
+        step, again = self.steps.step_of(part.of, first) if with_faults else None, []
+        if step:
+            around.insert(0, f"Step {step.name}: {step.description}.")
+            again = [f"To repeat only this step, add --app-steps {step.name}"]
         cause = [f"Cause: {explanation.cause}."] if explanation.cause else []
         return {
             "property": part.of.name,
             "status": "violated" if violated else "allowed",
             "title": f"{part.description}, starting at {self.disruptions.moment(self.evidence.monotonic_ns(part.findings[0].from_ms))}",
-            "story": [explanation.what[:1].upper() + explanation.what[1:], *around, *cause, *explanation.notes],
-            "inputs": [finding.input.id for finding in part.findings[:100]],
+            "story": [explanation.what[:1].upper() + explanation.what[1:], *around, *cause, *explanation.notes, *again],
+            "inputs": [finding.input.id for finding in part.findings[:100] if not finding.absence],
             "operations": [],
             "records": [],
             "faults": [one.fault for one in then if one.fault],
@@ -290,6 +303,9 @@ def _merge(verdict: Row, assessment: Assessment) -> None:
             row["first_violation"] += len(violations)
     verdict["properties"], verdict["violations"] = rows + verdict["properties"], violations + verdict["violations"]
     verdict["counts"]["app"] = assessment.counts()
+    if assessment.evidence.steps:
+        findings = {result.of: result.findings for result in assessment.results if result.of not in FAULT_INDEPENDENT}
+        verdict["app_steps"] = assessment.steps.rows(findings, [result.of for result in assessment.violated])
     of_cluster = [reason if reason in verdict["sentence"] else f"the cluster: {reason}" for reason in verdict["reasons"]]
     verdict["reasons"] = [*assessment.doubts, *assessment.notes(), *of_cluster]
 

@@ -6,7 +6,7 @@ import re
 from collections import defaultdict
 from functools import cached_property
 
-from ordeal.app.checking import atomicity, checks
+from ordeal.app.checking import atomicity, checks, wire_causes
 from ordeal.app.checking.checks import Finding
 from ordeal.app.checking.disruptions import Disruption, Disruptions
 from ordeal.app.declared.declaration import GROUP
@@ -48,6 +48,15 @@ class Causes:
         return signs
 
     def of_loss(self, finding: Finding) -> str:
+        return self._of_loss_in_logs(finding) or self.of_loss_on_wire(finding)
+
+    def of_loss_on_wire(self, finding: Finding) -> str:
+        """With acks=1, the leader may die shortly after the commit. Otherwise, a later fault belongs to the next step."""
+        until_ms = (finding.commit or finding.input).time_ms + (SLACK_MS if self.evidence.acks == [1] else 0)
+        faults = self._during(finding.input.time_ms, until_ms + SLACK_MS // 10)
+        return wire_causes.of_loss(self.evidence, faults, finding.commit.instance if finding.commit else 0)
+
+    def _of_loss_in_logs(self, finding: Finding) -> str:
         commit = finding.commit
         if not commit:  # the application has its own checkpoints
             return (
@@ -58,7 +67,7 @@ class Causes:
         if any(output.producer == commit.producer for output in finding.outputs):
             return "its output was in a transaction that was aborted, and the same producer continued without writing it again"
         stop = self._stop_of(commit.instance, self._while_in_flight(finding))
-        if finding.outputs or commit.producer >= 0 or not stop or not self._ahead:
+        if finding.outputs or commit.producer >= 0 or not stop or not self._ahead or 0 in self.evidence.acks:
             return ""
         others = count(len(self._ahead), "other input")
         return f"offsets are committed before the output is written (seen for {others}), and the instance stopped between the two"
@@ -66,6 +75,8 @@ class Causes:
     def of_duplicate(self, one: Input, first: Output, second: Output) -> str:
         if not self.evidence.comparable(first.time_ms, second.time_ms):
             return ""
+        if cause := wire_causes.of_duplicate(self._during(first.time_ms, second.time_ms), first):
+            return cause
         if self.evidence.checkpoints:
             stop = self._stop_of(0, self._during(first.time_ms, second.time_ms))
             return "the application was stopped, and resumed from a point before an output that was already visible" if stop else ""
@@ -152,7 +163,8 @@ class Causes:
         processed = sum(any(self.evidence.count(one, to) for to in range(len(one.expected))) for one in offered)
         if len(offered) < PATTERN or processed < 0.9 * len(offered):
             return ""
-        return f"the application receives uncommitted records: {processed:,} of {len(offered):,} aborted inputs have an output"
+        cause = wire_causes.of_aborted_output(self.evidence) or "the application receives uncommitted records"
+        return f"{cause}: {processed:,} of {len(offered):,} aborted inputs have an output"
 
     @cached_property
     def reordered_before_faults(self) -> int:

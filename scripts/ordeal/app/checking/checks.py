@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from ordeal.app.declared.declaration import SINK
-from ordeal.app.recorded.evidence import Committed, Evidence, Input, Output, StateCheck, WrongValue
+from ordeal.app.recorded.evidence import Absence, Committed, Evidence, Input, Output, StateCheck, WrongValue
 
 
 @dataclass(frozen=True)
@@ -19,6 +19,17 @@ class Finding:
     commit: Committed | None = None
     other: Input | None = None
     state: tuple[StateCheck, WrongValue] | None = None
+    absence: Absence | None = None
+    stage: str = ""  # the group at which it arose, if the application has several stages
+
+    @property
+    def subject(self) -> int:
+        return self.absence.instance if self.absence else self.input.id
+
+
+def _stage_of(evidence: Evidence, one: Input, kind: str) -> tuple[str, Committed | None]:
+    found = evidence.in_stages.get((one.id, kind))
+    return (found.group, found.commit) if found else ("", evidence.passing(one))
 
 
 def written_at(output: Output, one: Input) -> int:
@@ -56,9 +67,9 @@ def lost(evidence: Evidence) -> Iterator[Finding]:
         for number in (output.ids or ()) if output.outcome == "aborted" else ():
             aborted[output.destination, number].append(output)
     for one, to, certain in missing_outputs(evidence):
-        commit = evidence.passing(one)
+        stage, commit = _stage_of(evidence, one, "lost")
         if certain and (commit or evidence.checkpoints):
-            yield Finding(one, (commit or one).time_ms, (commit or one).time_ms, to, aborted[to, one.id], commit)
+            yield Finding(one, (commit or one).time_ms, (commit or one).time_ms, to, aborted[to, one.id], commit, stage=stage)
 
 
 def wrong_state(evidence: Evidence, sign: int) -> Iterator[Finding]:
@@ -77,9 +88,9 @@ def _too_many(evidence: Evidence, in_sink: bool) -> Iterator[Finding]:
         for to, (_, most) in enumerate(one.expected):
             if most and evidence.count(one, to) > most and (evidence.destinations[to] == SINK) == in_sink:
                 outputs = sorted(evidence.visible_outputs[to, one.id], key=lambda output: output.time_ms)
-                commit = evidence.passing(one)
+                stage, commit = _stage_of(evidence, one, "duplicated")
                 until = outputs[most].time_ms or (commit or one).time_ms
-                yield Finding(one, written_at(outputs[0], one), until, to, outputs, commit)
+                yield Finding(one, written_at(outputs[0], one), until, to, outputs, commit, stage=stage)
 
 
 def duplicated(evidence: Evidence) -> Iterator[Finding]:
@@ -106,9 +117,11 @@ def commits_and_first_outputs(evidence: Evidence) -> Iterator[tuple[Input, Commi
 
 
 def ahead(evidence: Evidence) -> Iterator[Finding]:
-    """Compares broker timestamps. An application with state or several stages can do this without loss."""
+    """Compares broker timestamps. An application with state can do this without loss. Each stage is compared with its own writes."""
     for one, commit, first in commits_and_first_outputs(evidence):
-        if first.time_ms > commit.time_ms:
+        if found := evidence.in_stages.get((one.id, "ahead")):
+            yield Finding(one, found.commit.time_ms, first.time_ms, first.destination, [first], found.commit, stage=found.group)
+        elif first.time_ms > commit.time_ms and not evidence.stages:
             yield Finding(one, commit.time_ms, first.time_ms, first.destination, [first], commit)
 
 
@@ -170,3 +183,8 @@ def reordered(evidence: Evidence, by_writer: bool) -> Iterator[Finding]:
 def stuck(evidence: Evidence) -> Iterator[Finding]:
     for one in evidence.untouched() if evidence.recovery == "stuck" else ():
         yield Finding(one, one.time_ms, one.time_ms, evidence.lacking(one)[0])
+
+
+def absent(evidence: Evidence) -> Iterator[Finding]:
+    """No input is concerned, so the findings have the last one."""
+    return (Finding(last, one.from_ms, one.to_ms, absence=one) for one in evidence.absences for last in evidence.inputs[-1:])

@@ -6,6 +6,7 @@ from collections import Counter
 from dataclasses import dataclass
 from typing import Any
 
+from ordeal.app.declared.steps import REQUEST
 from ordeal.terminal import count
 from ordeal.testbed.app_hosts import instance_on, with_instance_names
 from ordeal.testbed.nemesis import exit_words
@@ -14,7 +15,7 @@ Row = dict[str, Any]
 AT_ONCE_NS = 10**9
 VERBS = {"proc.kill": "killed", "proc.pause": "paused", "proc.restart": "stopped with SIGTERM", "proc.start": "added"}
 NOUNS = {"proc.kill": "kill", "proc.pause": "pause", "proc.restart": "restart", "proc.start": "added instance"}
-FAMILIES = {"net": "network fault", "node": "power failure", "disk": "disk fault", "clock": "clock fault"}
+FAMILIES = {"net": "network fault", "node": "power failure", "disk": "disk fault", "clock": "clock fault", "app": "request fault"}
 
 
 @dataclass(frozen=True)
@@ -27,6 +28,7 @@ class Disruption:
     fault: str = ""
     message: str = ""  # the request or response that a message fault has affected
     of_service: bool = False
+    outcome: str = ""  # of app.request, as in its evidence
 
     def begins_during(self, other: "Disruption") -> bool:
         return other.from_ns <= self.from_ns <= other.to_ns and bool({*self.instances} & {*other.instances})
@@ -51,12 +53,14 @@ class Disruptions:
             description = f"{targets[0]} partitioned from {' and '.join(targets[1:])}" if targets[1:] else f"{targets[0]} isolated"
         else:
             description = f"{kind} on {' and '.join(targets) or 'any host'}"
-        found = re.match(r"(\w+)(?: v\d+)?( reply)? ", fault.get("evidence", "")) if kind == "net.message" else None
+        found = re.match(r"(\w+)(?: v\d+)?( reply)? ([^;]*)", fault.get("evidence", "")) if kind in ("net.message", REQUEST) else None
         message = f"{found[1]} {'response' if found[2] else 'request'}" if found else ""
+        if outcome := found[3] if found and kind == REQUEST else "":
+            description = f"{message} of {own} {outcome}"
         instances = tuple(filter(None, map(instance_on, hosts)))
         of_service = not brokers and any(re.fullmatch(r"c2\d\d", host) for host in hosts)
         return Disruption(
-            fault["begin_ns"], fault.get("heal_ns") or self.t1, description, kind, instances, fault["id"], message, of_service
+            fault["begin_ns"], fault.get("heal_ns") or self.t1, description, kind, instances, fault["id"], message, of_service, outcome
         )
 
     def messages_at_kills(self) -> list[str]:

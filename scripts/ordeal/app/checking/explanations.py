@@ -45,8 +45,10 @@ class Explainer:
             return "a later input, which was written after the faults, has its output"
         if not finding.commit:
             return "its offset was never committed"
+        place = finding.commit.place
+        committed = f"{finding.stage} committed {place}" if finding.stage else f"committed offset {place.offset:,}"
         owner = f", while instance {finding.commit.instance} owned the partition" if finding.commit.instance else ""
-        return f"the group committed offset {finding.commit.place.offset:,} at {self._at(finding.commit.time_ms)}{owner}"
+        return f"the group {committed} at {self._at(finding.commit.time_ms)}{owner}"
 
     def _by_position(self, finding: Finding) -> list[str]:
         is_rough = finding.destination in self.evidence.by_content
@@ -57,10 +59,11 @@ class Explainer:
         have, least = evidence.count(finding.input, finding.destination), finding.input.expected[finding.destination][0]
         outputs = f"only {have} of its {least} outputs" if have else "no output"
         what = f"{self._input(finding.input)} has {outputs} in {evidence.destinations[finding.destination]}, but {self._commit(finding)}."
-        if not finding.outputs and (signs := self.causes.signs_of_routing(finding)):
+        if not (finding.outputs or self.causes.of_loss_on_wire(finding)) and (signs := self.causes.signs_of_routing(finding)):
             return Explanation(what, notes=signs, regardless_of_faults=True)
         aborted = [f"An output at {self._output(output)} was aborted." for output in finding.outputs[-1:]]
-        return Explanation(what, self.causes.of_loss(finding), [*aborted, *self._periodic_commits, *self._by_position(finding)])
+        periodic = [] if evidence.acks in ([0], [1]) and self.causes.of_loss_on_wire(finding) else self._periodic_commits
+        return Explanation(what, self.causes.of_loss(finding), [*aborted, *periodic, *self._by_position(finding)])
 
     def duplicated(self, finding: Finding) -> Explanation:
         first, second = finding.outputs[0], finding.outputs[finding.input.expected[finding.destination][1] or 1]
@@ -124,7 +127,23 @@ class Explainer:
         what += "." if self.evidence.checkpoints else " and was not committed."
         waited = f"The cluster was healthy, and the application made no progress for {seconds(self.evidence.waited_s)}."
         ends = [f"It exited unexpectedly {count(len(self.disruptions.exits), 'time')}."] if self.disruptions.exits else []
-        return Explanation(f"{what} {waited}", self.causes.of_stall(finding), [*ends, *self.shared_ids])
+        return Explanation(f"{what} {waited}", self.causes.of_stall(finding), [*ends, *self.shared_ids, *self._last_activities()])
+
+    def absent(self, finding: Finding) -> Explanation:
+        one = finding.absence
+        assert one
+        state = f"has only {one.members} of its {one.members_before} members in" if one.members else "is no longer a member of"
+        what = f"instance {one.instance} is running, but {state} the group {one.group}."
+        waited = f"The cluster was healthy, and it did not rejoin within {seconds((one.to_ms - one.from_ms) / 1000)}."
+        return Explanation(f"{what} {waited}", notes=self._last_activities(one.instance))
+
+    def _last_activities(self, instance: int = 0) -> list[str]:
+        lines = []
+        for one in (one for one in self.evidence.last_activities if instance in (0, one.instance)):
+            last = f"The last request of instance {one.instance}, apart from fetches, heartbeats and lookups, was {one.request}"
+            lines += [f"{last} at {self._at(one.request_ms)}."] * bool(one.request)
+            lines += [f"The log of instance {one.instance} ends with: {' | '.join(one.log)}"] * bool(one.log)
+        return lines
 
     @cached_property
     def _periodic_commits(self) -> list[str]:

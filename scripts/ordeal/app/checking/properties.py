@@ -24,6 +24,7 @@ class Property:
     doubts: Callable[[Evidence], list[str]] = lambda _: []  # why a violation could have gone unnoticed
     absent: Callable[[Evidence], str] = lambda _: ""  # why there is nothing to check
     listed: Callable[[Evidence], bool] = lambda _: True  # whether the verdict has a row for it
+    unit: str = "input"
 
 
 def _commits_first(evidence: Evidence) -> bool:
@@ -119,6 +120,17 @@ STUCK = Property(
     Explainer.stuck,
     coverage.doubts_of_recovery,
 )
+ABSENT = Property(
+    "app-instance-recovery",
+    "every instance recovers",
+    "After the faults are healed, each running instance rejoins its consumer groups.",
+    "did not rejoin the group",
+    PROMISES,
+    checks.absent,
+    Explainer.absent,
+    listed=lambda evidence: evidence.members_checked,
+    unit="instance",
+)
 STATE_LOW = Property(
     "app-state-lost",
     "the state includes every input",
@@ -153,4 +165,5 @@ STATE_WRONG = Property(
     listed=_has_state,
 )
 OF_STATE = (STATE_LOW, STATE_HIGH, STATE_WRONG)
-ALL = (LOST, DUPLICATED, DUPLICATED_IN_SINK, *OF_STATE, WITHOUT_COMMIT, OF_ABORTED, REORDERED, AHEAD, STUCK)
+OF_RECOVERY = (STUCK, ABSENT)
+ALL = (LOST, DUPLICATED, DUPLICATED_IN_SINK, *OF_STATE, WITHOUT_COMMIT, OF_ABORTED, REORDERED, AHEAD, *OF_RECOVERY)

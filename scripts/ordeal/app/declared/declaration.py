@@ -7,7 +7,9 @@ from pathlib import Path
 from typing import Any
 
 from ordeal.app.declared.user_code import Hooks
+from ordeal.app.declared.values import Values
 from ordeal.app.inputs import Fields, InputRecord, fill
+from ordeal.app.schemas import registry
 from ordeal.errors import usage
 
 PROMISES = ("exactly-once", "effectively-once", "at-least-once", "at-most-once")  # the strongest first
@@ -29,6 +31,8 @@ class Source:
     value: str = '{"id":{id},"key":"{key}","n":{n},"amount":{amount}}'
     python: str = ""  # a file whose make(input) returns the key, value and headers, instead of the templates
     feed: str = ""
+    sample: str = ""  # a file with JSON records, instead of the template of the value
+    schema: str = ""
 
 
 @dataclass
@@ -42,6 +46,14 @@ class Destination:
     expect: str = ""
     alternatives: list[str] = field(default_factory=list)  # a record in one of these topics counts as an output here
     state: dict[str, str] = field(default_factory=dict)  # how each field aggregates the inputs of its key
+
+
+@dataclass
+class Stage:
+    """One of several programs that an input passes through."""
+
+    command: str = ""
+    instances: int = 2
 
 
 @dataclass
@@ -76,13 +88,28 @@ class App:
     start_s: int = 60
     settle_s: int = 10
     patience_s: int = 120
+    stages: dict[str, Stage] = field(default_factory=dict)  # instead of `command`; `instances` is their total
+    steps: list[str] = field(default_factory=list)  # the patterns of steps.py
+
+    def __post_init__(self) -> None:
+        self.tunnels: dict[str, str] = {}  # the addresses at which Ordeal's own process reaches the services that it has started
 
     @classmethod
     def of(cls, stored: dict[str, Any]) -> "App":
         """Restores the result of dataclasses.asdict(), which a trial's spec contains."""
         app = cls(**stored)
         app.inputs, app.outputs = [Source(**one) for one in stored["inputs"]], [Destination(**one) for one in stored["outputs"]]
+        app.stages = {name: Stage(**one) for name, one in stored.get("stages", {}).items()}
         return app
+
+    def stage_of(self, instance: int) -> str:
+        """Instances are numbered by the names of their stages, and spare ones go to each stage in turn."""
+        names = sorted(self.stages) or [""]
+        regular = [name for name in sorted(self.stages) for _ in range(self.stages[name].instances)]
+        return regular[instance - 1] if instance <= len(regular) else names[(instance - 1 - len(regular)) % len(names)]
+
+    def command_of(self, instance: int) -> str:
+        return self.stages[self.stage_of(instance)].command if self.stages else self.command
 
     @property
     def topics(self) -> list[str]:
@@ -107,21 +134,37 @@ class App:
 
     @property
     def hooks(self) -> Hooks:
-        return Hooks(Path(self.folder), self.python)
+        return Hooks(Path(self.folder), self.python, tuple((self.services | self.tunnels).items()))
+
+    @property
+    def has_hooks(self) -> bool:
+        ways = [how for to in self.outputs for how in (to.match, *to.state.values())]
+        return any(source.python for source in self.inputs) or any(how.startswith("python:") for how in ways)
+
+    @property
+    def registry(self) -> str:
+        """The address of the Schema Registry, if an input has a schema."""
+        return (self.services | self.tunnels)[registry.SERVICE] if any(source.schema for source in self.inputs) else ""
+
+    def values_of(self, source: Source) -> Values | None:
+        return Values(Path(self.folder), source.sample, source.schema) if source.sample or source.schema else None
 
     def fields_of(self, number: int) -> Fields:
         """If outputs may name no input, keys are retired, so that a wrong value points to a few inputs and is never overwritten."""
         return Fields.of(number, self.keys, bool(self.oracle) or any(to.match == TOTALS for to in self.outputs))
 
 
-def maker(source: Source, hooks: Hooks) -> Callable[[Fields], InputRecord]:
+def maker(source: Source, app: App) -> Callable[[Fields], InputRecord]:
     def from_templates(fields: Fields) -> InputRecord:
         values = {name: str(value) for name, value in vars(fields).items()}
         return None if source.key is None else fill(source.key, values).encode(), fill(source.value, values).encode(), {}
 
+    if own := app.values_of(source):
+        own.use_registry(app.registry, source.topic, may_register=registry.SERVICE in app.service_commands)
+        return lambda fields: (from_templates(fields)[0], own.make(fields), {})
     if not source.python:
         return from_templates
-    make = hooks.function(source.python, "make")
+    make = app.hooks.function(source.python, "make")
 
     def as_bytes(value: object) -> bytes:
         if not isinstance(value, str | bytes):

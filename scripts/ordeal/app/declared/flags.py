@@ -2,6 +2,7 @@
 
 import argparse
 import json
+import os
 import re
 import shlex
 from typing import Any
@@ -27,6 +28,8 @@ OPTIONS = {
     "service": ("NAME", "with --compose: the application is this service of the project"),
     "input": ("TOPIC", "the topic that the application reads (default app-in)"),
     "output": ("TOPIC", "the topic that the application writes (default app-out)"),
+    "sample": ("FILE", "make the inputs from these JSON records"),
+    "schema": ("FILE", "write the inputs with this Avro (.avsc) or Protobuf (.proto) schema, and decode the outputs; needs a registry"),
     "match": ("HOW", f"where an output contains the id of its input: {matching.FORMS}; `none` for totals per key (default: inferred)"),
     "expect": ("N", "the number of outputs per input, an expression such as 'amount >= 500', `window` or `last` (default: inferred)"),
     "alternative": ("TOPIC,...", "topics, such as a dead-letter topic, where an input may end instead (default: inferred)"),
@@ -40,6 +43,7 @@ OPTIONS = {
     "oracle": ("baseline", "run the same inputs without faults first, and compare the outputs"),
     "ignore": ("FIELD,...", "JSON fields that are not compared with the baseline"),
     "poison": ("N", "after the warm-up, make one input in N unparsable"),
+    "steps": ("STEP,...", "run only these steps of the default plan, such as Produce:permanent-error, OffsetCommit or sigterm"),
     "python": ("PATH", "run the Python hooks in this interpreter, with its libraries"),
     "set": ("KEY=VALUE", "set another key of a plan's `app` section, such as start_timeout_s=120; may be repeated"),
     "instances": ("N", "the number of instances to run (default 2, or 1 of a Compose service)"),
@@ -127,11 +131,14 @@ def override(app: App, arguments: argparse.Namespace) -> None:
     take(app, "rate", arguments.rate)
     take(app, "oracle", arguments.app_oracle)
     take(app, "ignore", arguments.app_ignore and arguments.app_ignore.split(","))
+    take(app, "steps", None if arguments.app_steps is None else arguments.app_steps.split(","))
     take(app, "poison", arguments.app_poison)
     take(app, "python", arguments.app_python)
     take(app, "promise", arguments.promise if arguments.promise in PROMISES else None)
     for source in app.inputs[:1]:
         take(source, "topic", arguments.app_input)
+        take(source, "sample", arguments.app_sample and os.path.abspath(arguments.app_sample))
+        take(source, "schema", arguments.app_schema and os.path.abspath(arguments.app_schema))
         take(source, "feed", arguments.app_feed)
     topics = [to for to in app.outputs if to.topic != SINK]
     if arguments.app_output is not None:

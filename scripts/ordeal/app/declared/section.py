@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from ordeal.app.declared import flags, services, validation
-from ordeal.app.declared.declaration import FEED, HTTP_SINK, SINK, App, Destination, Source
+from ordeal.app.declared.declaration import FEED, HTTP_SINK, SINK, App, Destination, Source, Stage
 from ordeal.app.declared.flags import ALIASES
 from ordeal.app.declared.validation import invalid
 from ordeal.config.plans import Scalar
@@ -20,6 +20,7 @@ def read(arguments: argparse.Namespace, section: object, base: Path) -> App:
     """`base` is the directory that the plan's paths are relative to."""
     given = flags.merged(_mapping(section, "app"), arguments)
     sink, declared_services = given.pop("sink", None), _mapping(given.pop("services", {}), "app.services")
+    stages = _mapping(given.pop("stages", {}), "app.stages")
     lists = {name: given.pop(name) for name in ("inputs", "outputs") if name in given}
     spellings = {ALIASES[key]: key for key in given if key in ALIASES}
     if name := next((name for name in spellings if name in given), None):
@@ -40,6 +41,11 @@ def read(arguments: argparse.Namespace, section: object, base: Path) -> App:
             raise invalid("app.sink.topic: a sink has no topic; list topics in app.outputs")
         app.outputs.append(Destination(topic=SINK, **_fields(Destination, _mapping(sink, "app.sink"), "app.sink")))
     flags.override(app, arguments)
+    if stages:
+        if app.command or app.service or "instances" in values or arguments.app_instances is not None:
+            raise invalid("app.stages: each stage has its own `command` and `instances`, so the application can have neither")
+        app.stages = {name: _stage(one, f"app.stages.{name}") for name, one in stages.items()}
+        app.instances, app.spare = sum(one.instances for one in app.stages.values()), values.get("spare", len(stages))
     if app.service and not getattr(arguments, "compose", None):
         raise usage(f"the application is the service {app.service}, which needs --target docker with --compose FILE")
     app.adaptive_rate = values.get("adaptive_rate", "rate" not in values and arguments.rate is None)
@@ -54,6 +60,13 @@ def read(arguments: argparse.Namespace, section: object, base: Path) -> App:
     _read_services(app, declared_services)
     validation.check(app, spellings)
     return app
+
+
+def _stage(given: object, where: str) -> Stage:
+    stage = Stage(**_fields(Stage, {"command": given} if isinstance(given, str) else _mapping(given, where), where))
+    if not (stage.command.strip() and stage.instances > 0):
+        raise invalid(f"{where}: a stage needs a `command` and at least one instance")
+    return stage
 
 
 def _read_services(app: App, declared: dict[str, Any]) -> None:

@@ -2,6 +2,7 @@
 
 import dataclasses
 import functools
+import os
 import pickle
 import subprocess
 from collections.abc import Callable
@@ -18,8 +19,10 @@ ATTRIBUTES = ("topic", "offset", "key", "value", "headers", "id", "n", "amount")
 class Hooks(NamedTuple):
     directory: Path
     interpreter: str = ""  # empty for Ordeal's own process
+    services: tuple[tuple[str, str], ...] = ()  # names and addresses
 
     def function(self, file: str, name: str) -> Callable[..., Any]:
+        os.environ.update({f"ORDEAL_SERVICE_{service.upper()}": address for service, address in self.services})
         if self.interpreter:
             return _in_interpreter(self, self.directory / file, name)
         return functools.partial(

@@ -5,8 +5,9 @@ import shlex
 from pathlib import Path
 
 from ordeal.app import inputs
-from ordeal.app.declared import aggregates, matching
-from ordeal.app.declared.declaration import BY_CONTENT, PROMISES, SINK, TOTALS, App, maker, parse_feed
+from ordeal.app.declared import aggregates, matching, steps
+from ordeal.app.declared.declaration import BY_CONTENT, PROMISES, SINK, TOTALS, App, Source, maker, parse_feed
+from ordeal.app.schemas import registry
 from ordeal.errors import OrdealError, usage
 
 INSTANCES_MAX = 20
@@ -25,7 +26,10 @@ def check(app: App, spellings: dict[str, str]) -> None:
     totals = [to for to in app.outputs if to.match == TOTALS]
     addresses = [*app.services.values(), app.bootstrap]
     rules = (
-        (app.command.strip() or app.image or app.service, "no application was specified; use --app COMMAND, or app.command in the plan"),
+        (
+            app.command.strip() or app.image or app.service or app.stages,
+            "no application was specified; use --app COMMAND, or app.command in the plan",
+        ),
         (not (app.image and app.service), "the application is either an image or a Compose service, not both"),
         (Path(app.folder).is_dir(), f"app.folder: {app.folder} is not a directory"),
         (not app.config or Path(app.folder, app.config).is_file(), f"app.config: there is no file {Path(app.folder, app.config)}"),
@@ -62,6 +66,15 @@ def check(app: App, spellings: dict[str, str]) -> None:
             len(app.inputs) < 2 or not (totals or any(to.state for to in app.outputs)),
             "app.outputs: `state` needs a single input, which defines the order",
         ),
+        (
+            not any((one.sample or one.schema) and (one.python or one.value != Source.value) for one in app.inputs),
+            "app.inputs: a sample or a schema replaces `value` and `python`",
+        ),
+        (not any(one.schema and one.feed for one in app.inputs), "app.inputs: a schema needs an input topic, not a feed"),
+        (
+            registry.SERVICE in app.services or not any(one.schema for one in app.inputs),
+            f"a schema needs a Schema Registry; add --app-set services.{registry.SERVICE}=HOST:PORT",
+        ),
         (app.inputs, "app.inputs: at least one input topic is required"),
         (app.outputs, "app.outputs: at least one output topic or a sink is required"),
         (
@@ -75,25 +88,40 @@ def check(app: App, spellings: dict[str, str]) -> None:
         (sink or app.promise != "effectively-once", "effectively-once applies to what the application stores, so it requires app.sink"),
         (all(re.fullmatch(r"\w+", name, re.ASCII) for name in app.services), "app.services: a name may contain only letters, digits and _"),
         (all(name and not {"=", "\0"} & set(name) for name in app.env), "app.env: a variable needs a name without '='"),
+        (
+            all(re.fullmatch(r"[a-z]\w*", name, re.ASCII) for name in app.stages),
+            "app.stages: a name must begin with a-z, and have only letters, digits and _",
+        ),
         (len(app.services) <= INSTANCES_MAX, f"app.services: at most {INSTANCES_MAX} services are supported"),
         (len(set(addresses)) == len(addresses), "app.services: an address is listed twice"),
     )
     for holds, message in rules:
         if not holds:
             raise invalid(re.sub(r"(?<=^app\.)\w+", lambda key: spellings.get(key[0], key[0]), message))
-    if app.image or app.service:
+    steps.check_patterns(app)
+    for command in map(app.command_of, range(1, app.instances + 1)) if app.image or app.service else ():
         try:
-            shlex.split(app.command)
+            shlex.split(command)
         except ValueError as error:
-            raise invalid(f"the image's arguments cannot be parsed ({error}): {app.command}") from error
-    for source in app.inputs:  # run the user's code once, so that an error in it appears before the trial starts
-        maker(source, app.hooks)(app.fields_of(inputs.make_id(0)))
+            raise invalid(f"the image's arguments cannot be parsed ({error}): {command}") from error
+    for source in app.inputs:
+        app.values_of(source)
         if source.feed:
             parse_feed(source.feed)
+    for to in app.outputs:
+        if to.expect:
+            inputs.expectation(to.expect)(app.fields_of(inputs.make_id(0)), app.inputs[0].topic)
+    if not (app.service_commands and app.has_hooks):  # otherwise, the trial starts the services first
+        check_methods(app)
+
+
+def check_methods(app: App) -> None:
+    """Runs the user's code once, so that an error in it appears before the application starts."""
+    for source in app.inputs:
+        if source.python:
+            maker(source, app)(app.fields_of(inputs.make_id(0)))
     for to in app.outputs:
         for name, how in to.state.items():
             aggregates.fold(name, how, app.hooks)
         if to.match not in ("", TOTALS, BY_CONTENT):
             matching.matcher(to.match, app.hooks)
-        if to.expect:
-            inputs.expectation(to.expect)(app.fields_of(inputs.make_id(0)), app.inputs[0].topic)

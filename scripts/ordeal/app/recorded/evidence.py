@@ -68,6 +68,39 @@ class StateCheck(NamedTuple):
     unchecked_keys: int = 0
 
 
+class StepRun(NamedTuple):
+    name: str
+    description: str
+    missed: str = ""  # why it was not reached
+    from_ms: int = 0
+    to_ms: int = 0  # when the application had recovered, or the wait for that ended
+
+
+class Absence(NamedTuple):
+    """A running instance that has not rejoined its group."""
+
+    instance: int
+    group: str
+    members: int
+    members_before: int
+    from_ms: int
+    to_ms: int
+
+
+class LastActivity(NamedTuple):
+    instance: int
+    request: str  # empty without the message proxy
+    request_ms: int
+    log: Sequence[str]
+
+
+class StageAnomaly(NamedTuple):
+    input: int
+    kind: str  # "lost", "duplicated" or "ahead"
+    group: str
+    commit: Committed  # the first one of that group past the input
+
+
 @lru_cache(maxsize=1000)
 def shared(expected: tuple[Bounds, ...]) -> tuple[Bounds, ...]:
     """Returns one object for all equal expectations, to save memory."""
@@ -112,6 +145,13 @@ class Evidence:
     repeating: list[str] = field(default_factory=list)  # destinations whose inferred number of outputs may count duplicates
     doubts: list[str] = field(default_factory=list)  # reasons that rule out a pass
     cluster_doubts: list[str] = field(default_factory=list)  # reasons that rule out both a pass and a violation
+    steps: list[StepRun] = field(default_factory=list)
+    members_checked: bool = False
+    absences: list[Absence] = field(default_factory=list)
+    last_activities: list[LastActivity] = field(default_factory=list)  # of the instances that have not recovered
+    acks: list[int] = field(default_factory=list)  # the values in the first Produce requests
+    isolation_levels: list[int] = field(default_factory=list)  # those in the first Fetch requests
+    stage_anomalies: list[StageAnomaly] = field(default_factory=list)
 
     def expect(self, at: int, destination: int, bounds: Bounds) -> None:
         """Changes the expectation of inputs[at]. This and attribute() must be called before any result is cached."""
@@ -168,6 +208,11 @@ class Evidence:
                 first, last = found.get(place[:2], (place.offset, -1))
                 found[place[:2]] = min(first, place.offset), max(last, place.offset if one.time_ms >= self.markers_from_ms else -1)
         return found
+
+    @cached_property
+    def in_stages(self) -> dict[tuple[int, str], StageAnomaly]:
+        """The anomaly at the earliest stage, by input id and kind."""
+        return {(one.input, one.kind): one for one in reversed(self.stage_anomalies)}
 
     def _is_complete(self, one: Input) -> bool:
         return not self.lacking(one) and any(self.count(one, to) for to in range(len(self.destinations)))

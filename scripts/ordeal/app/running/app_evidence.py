@@ -6,11 +6,13 @@ from collections.abc import Iterator
 
 from ordeal.app.declared.declaration import HTTP_SINK
 from ordeal.app.logs import OFFSETS, Logs
+from ordeal.app.recorded import stages
 from ordeal.app.recorded.clocks import BrokerClocks
 from ordeal.app.recorded.evidence import Evidence
 from ordeal.app.running import http_sink
 from ordeal.app.running.app_processes import READ_S, AppProcesses
 from ordeal.app.running.instances import Instances
+from ordeal.app.schemas.registry import Registry
 from ordeal.errors import UNKNOWN
 from ordeal.tail import Tail
 from ordeal.terminal import count
@@ -21,10 +23,10 @@ class Transcript:
         """Retains only digests of the logs that were read during the trial."""
         self._processes, self._app, self._directory = processes, processes.instances.app, processes.instances.directory
         self._seen = {topic: array("q", _digests(followed, topic)) for topic in (*self._app.topics, OFFSETS)}
-        self._other_topics = followed.other_topics(self._app.topics)
+        self._other_topics = [*followed.other_topics(self._app.topics), *stages.intermediate_topics(followed, self._app.topics)]
 
     def read(self, clocks: BrokerClocks) -> tuple[Logs, list[str]]:
-        """Returns the logs, also of undeclared topics that no group reads, and the reasons to distrust them."""
+        """Returns the logs, also of undeclared topics, and the reasons to distrust them."""
         monitor, config = self._processes.monitor, json.loads((self._directory / "workload.json").read_text())
         others = [config["topics"][0] | {"name": name} for name in self._other_topics] if config["topics"] else []
         (self._directory / "transcript.json").write_text(json.dumps(config | {"topics": config["topics"] + others}, indent=2) + "\n")
@@ -34,6 +36,7 @@ class Transcript:
         if ended.get("code") not in (0, UNKNOWN):
             raise self._processes.helper_failed("transcript", ended)
         final = Logs(clocks.skewed_from_ms, (source.topic for source in self._app.inputs))
+        final.registry = Registry(self._app.registry) if self._app.registry else None
         for line in Tail(self._directory / "transcript.jsonl").rows():
             final.add(clocks.dated(line))
         log = Tail(self._directory / "transcript.log").read()
@@ -58,7 +61,7 @@ def _digests(logs: Logs, topic: str) -> Iterator[int]:
     return (hash((r.batch.partition, r.offset, r.key, None if r.matched_by else r.ids, r.value)) for r in logs.records[topic])
 
 
-def describe(evidence: Evidence, instances: Instances) -> None:
+def describe(evidence: Evidence, instances: Instances, logs: Logs) -> None:
     """Adds the settings that the checks need, and what the verdict has to mention."""
     app = instances.app
     evidence.promise, evidence.settle_s, evidence.aborted = app.promise, app.settle_s, app.aborted
@@ -70,6 +73,13 @@ def describe(evidence: Evidence, instances: Instances) -> None:
         directory = instances.service_directory(HTTP_SINK)
         evidence.notes.append(http_sink.failures(directory))
         evidence.sink_times_ms = http_sink.times_ms(directory)
+    if logs.registry and logs.registry.first_error:
+        evidence.notes.append(logs.registry.first_error)
+    if markers := sum(record.is_copied_marker for topic in app.output_topics for record in logs.records[topic]):
+        evidence.doubts.append(
+            f"its client delivers transaction markers as records, and {markers:,} were copied to the outputs "
+            "(if its inputs never have transactions, add --app-set aborted=false)"
+        )
     if evidence.poisoned:
         evidence.notes.append(f"the inputs included {count(len(evidence.poisoned), 'poison record')}")
     elif app.poison:

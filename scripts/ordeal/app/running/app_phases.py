@@ -12,8 +12,9 @@ from ordeal import paths
 from ordeal.app import inputs
 from ordeal.app.declared import services
 from ordeal.app.declared.declaration import HTTP_SINK, App
+from ordeal.app.declared.steps import REQUEST
 from ordeal.app.logs import Logs
-from ordeal.app.recorded import stored
+from ordeal.app.recorded import stages, stored
 from ordeal.app.recorded.baseline import Baseline
 from ordeal.app.recorded.clocks import BrokerClocks
 from ordeal.app.recorded.evidence import Evidence
@@ -23,11 +24,17 @@ from ordeal.app.running.app_processes import READ_S, AppProcesses
 from ordeal.app.running.collector import Collector
 from ordeal.app.running.drain import Drain
 from ordeal.app.running.feeds import Feeder
+from ordeal.app.running.groups import Groups
 from ordeal.app.running.image import ContainerInstances
 from ordeal.app.running.instances import Instances, SinkFailed
 from ordeal.app.running.pacing import Pacer
+from ordeal.app.running.progress import Progress
+from ordeal.app.running.recovery import Recovery
+from ordeal.app.running.step_runner import StepRunner, doubts_of
 from ordeal.app.running.topic_feed import TopicFeed
 from ordeal.app.running.warmup import Silent, Warmup
+from ordeal.app.running.wire import Wire
+from ordeal.app.schemas.registry import Registry
 from ordeal.errors import USAGE, OrdealError, usage
 from ordeal.kafka import admin
 from ordeal.layout import CLIENT_PORT
@@ -57,7 +64,7 @@ class AppPhases:
         placement = (self.app, self.directory, target.bootstrap())
         for_image = (terminal, target.host_names(), target.app_options())
         self.instances = ContainerInstances(*placement, *for_image) if self.app.image else Instances(*placement)
-        self.collector = Collector(self.app, self.instances.by_address, self.instances.read_sink)
+        self.collector = Collector(self.app, self.instances.by_client_host, self.instances.read_sink)
         self.warmup = Warmup(self.collector)
         self.feed = TopicFeed(self.app, self.directory / "inputs.jsonl")
         self.logs = Logs(input_topics=(source.topic for source in self.app.inputs))
@@ -71,6 +78,10 @@ class AppPhases:
         self._faults_from_ms = 0
         self._wall_to_monotonic_ns = time.monotonic_ns() - time.time_ns()
         self.clocks = BrokerClocks(self._wall_to_monotonic_ns)
+        self.wire = Wire(self.instances.numbers) if REQUEST in self.spec.faults else None
+        target.injectors = (*target.injectors, *filter(None, [self.wire]))
+        self.steps: StepRunner | None = None
+        self._recovery: Recovery | None = None
         monitor.observers.append(self)
 
     def compare_with(self, baseline: Baseline) -> None:
@@ -100,7 +111,6 @@ class AppPhases:
         self.instances.credentials = self._target.workload_credentials  # the target has generated them by now
         s = self.spec
         self.instances.prepare()
-        self.feed.keep_ahead(0)
         stamped = {name: {"message.timestamp.type": "LogAppendTime"} for name in self.app.output_topics}
         configs = {name: {"min.insync.replicas": str(s.min_isr)} | stamped.get(name, {}) for name in self.app.topics}
         topics = [{"name": name, "partitions": s.partitions, "replication": s.rf, "configs": own} for name, own in configs.items()]
@@ -110,6 +120,8 @@ class AppPhases:
     def close(self) -> None:
         if self._feeder:
             self._feeder.close()
+        if self._recovery:
+            self._recovery.groups.cluster.close()
         self.processes.close()
         self.instances.close()
 
@@ -141,7 +153,7 @@ class AppPhases:
         if self._faults_from_ms or any(self.logs.sizes[to.topic] for to in self.app.outputs) or self.logs.commits:
             return
         if event.get("code") in NOT_STARTED:
-            raise self._with_log(f"the application could not be started: {self.app.image or self.app.command}", instance)
+            raise self._with_log(f"the application could not be started: {self.app.image or self.app.command_of(instance)}", instance)
         if self.exits[instance] >= EXITS_MAX:
             raise self._with_log(
                 f"the application exited {EXITS_MAX} times in a row with {exit_words(event)} before it wrote any output", instance
@@ -158,6 +170,8 @@ class AppPhases:
     def begin(self) -> None:
         """Returns when the application is processing records and all settings needed to check it are known."""
         self.processes.start_services()
+        self.logs.registry = Registry(self.app.registry) if self.app.registry else None
+        self.feed.keep_ahead(0)
         self.processes.start_helper("feed", "inputs.jsonl")
         self.monitor.wait_for(lambda: self._topics_ready, 2 * READ_S, "warm-up", "creating the application's topics")
         self.processes.start_helper("follow", "followed.jsonl")
@@ -178,6 +192,8 @@ class AppPhases:
             connections.observe(self._pids.values())
             try:
                 records = self.collector.records(self.logs)
+                if not any(records):
+                    startup.check_acceptance(self.logs, self.app.topics, last_lines(self.instances.log(1), LOG_LINES))
                 if pacer:
                     self.feed.set_rate(pacer.rate(self.logs, records, time.monotonic()))
                     if pacer.is_undecided and not last:
@@ -188,12 +204,13 @@ class AppPhases:
                     raise
                 return False
             except OrdealError as error:
-                error.detail = error.detail or last_lines(self.instances.log(1))
+                error.detail = error.detail or (self.logs.registry and self.logs.registry.first_error) or last_lines(self.instances.log(1))
                 raise self._diagnosed(error, connections) if isinstance(error, Silent) else error from None
 
         self.until(works, "warm-up", "running the application without faults")
         self.feed.set_rate(self.app.rate)
         self.warmup.proposed += pacer.proposed if pacer else []
+        self._prepare_recovery()
         self.feed.with_poison = bool(self.app.poison)
         self._let_sink_fail(bool(self.spec.faults))
         # Without a group, an added instance would process every input again.
@@ -204,6 +221,19 @@ class AppPhases:
         self.terminal.phase("warm-up", f"{count(self.app.instances, 'instance')} ready after {took}{group}")
         for text in self.warmup.proposed:
             self.terminal.phase("inferred", text)
+
+    def _prepare_recovery(self) -> None:
+        """A user's cluster sees all instances at the address of a relay, so it cannot show which of them are members."""
+        if not self._target.controlled:
+            return
+        groups = Groups(
+            self._target, self.processes.dialer().dial, self.instances.by_client_host, self.logs.joined | {self.app.group} - {""}
+        )
+        self._recovery = Recovery(self.instances, groups, self.wire, has_exited=bool(self.exits))
+        if self.wire:
+            self.wire.end_warmup(groups.topic_names())
+            if self.app.steps:
+                self.steps = StepRunner(self._target, self.processes, self.wire, self._recovery, Progress(self.collector, self.logs))
 
     def _let_sink_fail(self, failing: bool) -> None:
         switch = self.instances.service_directory(HTTP_SINK) / http_sink.FAILING
@@ -224,6 +254,10 @@ class AppPhases:
     def end(self, unhealthy: str) -> None:
         """Runs after the faults are healed: stops the inputs, lets the application catch up, stops it, and reads the logs."""
         self._let_sink_fail(False)
+        recovery = None if unhealthy else self._recovery
+        if recovery and not self.steps:
+            recovery.begin()
+        runs, self.steps = self.steps.finish() if self.steps else [], None
         self._write_markers()
         drain = Drain(self.app, time.monotonic())
         if self._feeder:
@@ -237,9 +271,13 @@ class AppPhases:
                 if time.monotonic() - drain.progress_at > self.app.patience_s:
                     raise
                 return False
-            return drain.is_finished(evidence, self.logs.open_topics(), time.monotonic())
+            if recovery:
+                drain.is_silent = recovery.is_stalled(self.logs, {one.places[0][:2] for one in evidence.untouched()})
+            is_finished = drain.is_finished(evidence, self.logs.open_topics(), time.monotonic())
+            return (not recovery or recovery.is_membership_decided(self.logs)) and is_finished
 
         self.until(drained, "drain", "waiting for the application")
+        last_activities = recovery.last_activities() if recovery else []
         final, doubts = self.read_to_end()
         self.warmup.proposed += alternatives.infer(self.collector, final, self.warmup.guessed, self._faults_from_ms)
         if not self.app.resume and app_resumption.is_unclear(self.app, final):
@@ -247,6 +285,12 @@ class AppPhases:
         evidence = self._final_evidence(final, drain.blocking_topics)
         evidence.cluster_doubts[:0] = doubts
         drain.conclude(evidence, unhealthy)
+        evidence.steps, evidence.last_activities = runs, last_activities
+        evidence.doubts += doubts_of(runs, self.app.steps)
+        if recovery:
+            recovery.describe(evidence)
+        if self.wire:
+            self.wire.describe(evidence)
         self.processes.stop_services()
         stored.write(evidence, self.directory.parent)
         self.terminal.phase("drain", f"the application {drain.description()} · {self.line()}")
@@ -284,9 +328,10 @@ class AppPhases:
         records = self.collector.records(final)
         evidence = self.collector.collect_final(final, records, held_up)
         evidence.states += States(self.app, evidence, records).check()
+        evidence.stage_anomalies = list(stages.anomalies(evidence, final, self.instances.by_client_host))
         evidence.proposed, evidence.repeating = self.warmup.proposed, self.warmup.repeating
         evidence.faults_from_ms, evidence.wall_to_monotonic_ns = self._faults_from_ms, self._wall_to_monotonic_ns
-        app_evidence.describe(evidence, self.instances)
+        app_evidence.describe(evidence, self.instances, final)
         if self.collector.baseline and len(evidence.visible_inputs) != self.collector.baseline.inputs:
             evidence.cluster_doubts.append("the inputs in the log are not those of the baseline")
         return evidence
@@ -304,4 +349,5 @@ class AppPhases:
 
     def _with_log(self, message: str, instance: int) -> OrdealError:
         log = self.instances.log(instance)
-        return OrdealError(message, f"see its output in {paths.shown(log)}", USAGE, last_lines(log))
+        of_format = f"; {startup.FORMAT_HINT}" * bool(startup.REJECTION.search(last_lines(log)))
+        return OrdealError(message, f"see its output in {paths.shown(log)}{of_format}", USAGE, last_lines(log))

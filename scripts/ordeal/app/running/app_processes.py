@@ -4,7 +4,8 @@ import contextlib
 from typing import Any
 
 from ordeal import paths
-from ordeal.app.declared import services
+from ordeal.app.declared import services, validation
+from ordeal.app.running import tunnel
 from ordeal.app.running.instances import Instances
 from ordeal.errors import USAGE, OrdealError
 from ordeal.monitoring.monitor import Monitor
@@ -21,7 +22,7 @@ READ_S = 120
 class AppProcesses:
     def __init__(self, instances: Instances, monitor: Monitor):
         self.instances, self.monitor, self._directory = instances, monitor, instances.directory
-        self._started: set[int] = set()
+        self.started: set[int] = set()
         self._dialers = contextlib.ExitStack()
 
     def start_services(self) -> None:
@@ -38,6 +39,10 @@ class AppProcesses:
                 raise OrdealError(
                     f"the service {name} did not start: {str(refused).replace(host, 'it')}", hint, USAGE, last_lines(log)
                 ) from refused
+        if app.service_commands and (app.has_hooks or app.registry):
+            dial = self.dialer().dial
+            app.tunnels = {name: self._dialers.enter_context(tunnel.opened(dial, app.services[name])) for name in app.service_commands}
+            validation.check_methods(app)
 
     def stop_services(self) -> None:
         for host in reversed(services.started(self.instances.app)):
@@ -49,10 +54,10 @@ class AppProcesses:
         numbers, regular = self.instances.numbers, self.instances.app.instances
         for number in numbers[regular:] if spare else numbers[:regular]:
             self.monitor.nemesis.call("spawn", **self.instances.spawn(number))
-            self._started.add(number)
+            self.started.add(number)
 
     def stop_instances(self) -> None:
-        for pending in [self.monitor.nemesis.send("stop", id=host_of(n), timeout_ms=STOP_S * 1000) for n in sorted(self._started)]:
+        for pending in [self.monitor.nemesis.send("stop", id=host_of(n), timeout_ms=STOP_S * 1000) for n in sorted(self.started)]:
             self.monitor.wait_while(pending, "drain", "stopping the application", STOP_S + 10)
 
     def start_helper(self, command: str, file: str, config: str = "workload.json") -> None:

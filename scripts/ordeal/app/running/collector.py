@@ -42,7 +42,9 @@ class Collector:
         found = []
         for to in self.app.outputs:
             rows = [Record(sink, n, None, row) for n, row in enumerate(self.read_sink(to), 1)] if to.topic == SINK else []
-            found.append(rows + [record for topic in (to.topic, *to.alternatives) for record in logs.records[topic]])
+            found.append(
+                rows + [record for topic in (to.topic, *to.alternatives) for record in logs.records[topic] if not record.is_copied_marker]
+            )
         return found
 
     def collect(self, logs: Logs, records: list[list[Record]]) -> Evidence:

@@ -17,6 +17,7 @@ class Drain:
         self.held_up: list[str] = []  # the topics with an open transaction
         self._last_held_up: list[str] = []  # the latest such topics since the last progress
         self._idle_s = 0.0  # since the last progress, without the time in which a transaction was open
+        self.is_silent = False  # the instances that should process the remaining inputs have long stopped sending requests
         self._session_s = 0.0
         self._best = (0, 0)
 
@@ -45,7 +46,7 @@ class Drain:
     @property
     def _timeout_s(self) -> float:
         """The group cannot reassign the partitions of a killed instance before its session has expired."""
-        return self.app.patience_s + self._session_s
+        return self.app.settle_s if self.is_silent else self.app.patience_s + self._session_s
 
     @property
     def _too_long(self) -> bool:

@@ -37,7 +37,7 @@ class Feeder:
         """`dial` connects within the trial's network."""
         self.app, self._instances, self._sent, self._dial = instances.app, instances, sent, dial
         self._kind, self._argument = parse_feed(self.app.inputs[0].feed)
-        self._make = maker(self.app.inputs[0], self.app.hooks)
+        self._make = maker(self.app.inputs[0], self.app)
         self._pipes = Pipes([instances.pipes(n) for n in instances.numbers]) if self._kind == "stdin" else None
         self.last_rejection = "it has not printed the id of any input" if self._pipes else ""
         self._error: Exception | None = None

@@ -40,7 +40,7 @@ class ContainerInstances(Instances):
                 names = (f"--add-host={known}:{at}" for known, at in (self._names | self.app.hosts | {name: address}).items())
                 self.containers.hold(host_of(instance), log, "--hostname", name, *names)
             for instance in self.numbers:
-                arguments = shlex.split(self.line(self.app.command, self.values(instance)))
+                arguments = shlex.split(self.line(self.app.command_of(instance), self.values(instance)))
                 self.containers.create(host_of(instance), *self._options(instance), self.id, *arguments)
 
     def _options(self, instance: int) -> list[str]:

@@ -32,6 +32,12 @@ class Instances:
         self.group = app.group or GROUP
         self.numbers = range(1, app.instances + app.spare + 1)
         self.by_address = {layout.client_address(30 + n): n for n in self.numbers}
+        # The message proxy connects to a broker from the loopback address that corresponds to the client's.
+        self.by_client_host = self.by_address | {f"127.{address.partition('.')[2]}": n for address, n in self.by_address.items()}
+
+    def _name(self, instance: int) -> dict[str, str]:
+        stage = self.app.stage_of(instance)
+        return {"name": f"{stage}{sum(self.app.stage_of(n) == stage for n in self.numbers[:instance])}"} if stage else {}
 
     def hosts(self) -> list[dict[str, Any]]:
         issuers = [self.credentials.tokens.address] if self.credentials and self.credentials.tokens else []
@@ -43,7 +49,7 @@ class Instances:
             *({"stands_for": at} for at in issuers),
         ]
         return [
-            *({"id": host_of(n), "ip": address} for address, n in self.by_address.items()),
+            *({"id": host_of(n), "ip": address} | self._name(n) for address, n in self.by_address.items()),
             *({"id": f"c{FIRST_SERVICE + n}", "ip": services.address_of(n), **fields} for n, fields in enumerate(others, 1)),
         ]
 
@@ -63,7 +69,7 @@ class Instances:
             "input_topics": ",".join(inputs),
             "output_topic": next(iter(outputs), ""),
             "output_topics": ",".join(outputs),
-            "group_id": self.group,
+            "group_id": self.app.stage_of(instance) or self.group,
             "transactional_id": f"{self.group}-{instance}",
             "instance": str(instance),
             "state_dir": str(own / "state"),
@@ -130,7 +136,7 @@ class Instances:
 
     def spawn(self, instance: int) -> dict[str, Any]:
         """Returns the arguments of the nemesis command `spawn`."""
-        argv, env = self.shell(self.app.command, instance)
+        argv, env = self.shell(self.app.command_of(instance), instance)
         if self.app.inputs[0].feed == "stdin":
             argv[-1] = _redirected(argv[-1], *self.pipes(instance))
         kind = "app" if instance <= self.app.instances else "spare"

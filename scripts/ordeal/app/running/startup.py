@@ -4,11 +4,21 @@ import contextlib
 import re
 from collections.abc import Iterable
 
+from ordeal.app.logs import Logs
+from ordeal.errors import usage
 from ordeal.targets.disturbed.agent import network
 from ordeal.terminal import count
 
 SECURITY = re.compile(r"\bSASL\b|\b(SSL|TLS) handshake|Authentication failed|SaslAuthentication|SslAuthentication", re.IGNORECASE)
 SETTING = re.compile(r"^\s*[a-z.]+ = ")  # Java clients log their configuration
+DEAD_LETTERS = re.compile(r"(^|[._-])(dlt|dlq|dead|errors?|invalid|reject(ed|s)?|failed|poison)($|[._-]|letter)", re.IGNORECASE)
+REJECTION = re.compile(
+    r"\binvalid\b|malformed|unmarshal|magic byte|KeyError|(Parse|Decode|Validation|Serialization)(Error|Exception)"
+    r"|(fail(ed)? to|cannot|could not|error) (pars|decod|deserializ)",
+    re.IGNORECASE,
+)
+FORMAT_HINT = "give the format of its inputs with --app-sample FILE or --app-schema FILE"
+REJECTIONS_MIN = 100
 
 
 class Connections:
@@ -24,6 +34,17 @@ class Connections:
                 self.seen |= any(one.peer_port in self._ports for one in network.tcp_sockets(pid))
 
 
+def check_acceptance(logs: Logs, declared: list[str], output: str) -> None:
+    """Raises an error if an application that has no output yet has rejected about as many inputs as it has read."""
+    consumed = sum({commit.of: commit.offset for commit in logs.commits if commit.of[0] in declared}.values())
+    for topic, many in logs.other_topics(declared).items():
+        if DEAD_LETTERS.search(topic) and many >= 0.9 * consumed >= REJECTIONS_MIN:
+            raise usage(f"the application rejects its inputs: it has written {many:,} records to {topic}, and no output", FORMAT_HINT)
+    complaints = sum(bool(REJECTION.search(line)) for line in output.splitlines() if not SETTING.match(line))
+    if min(consumed, complaints) >= REJECTIONS_MIN and not logs.other_topics(declared):
+        raise usage(f"the application rejects its inputs: it has skipped {consumed:,} with errors in its log", FORMAT_HINT)
+
+
 def diagnose(output: str, exits: int, connected: bool | None, secured: bool) -> tuple[str, str]:
     """Returns the likely cause and a hint. `connected` is None if it is not known."""
     if any(SECURITY.search(line) for line in output.splitlines() if not SETTING.match(line)):
@@ -31,6 +52,8 @@ def diagnose(output: str, exits: int, connected: bool | None, secured: bool) -> 
             "use the settings in ORDEAL_JAVA_PROPERTIES or ORDEAL_LIBRDKAFKA_PROPERTIES" if secured else "add --security, or turn them off"
         )
         return "its log mentions TLS or SASL" + ("" if secured else ", which the cluster does not use"), hint
+    if connected is not False and any(REJECTION.search(line) for line in output.splitlines() if not SETTING.match(line)):
+        return "its log suggests that it rejects its inputs", FORMAT_HINT
     if exits:
         return f"it exited {count(exits, 'time')}", "fix the error in its output"
     if connected is None:

@@ -1,6 +1,7 @@
 """Generates the inputs that `ordeal-workload feed` writes to the input topics, and sets their rate."""
 
 import base64
+import functools
 import json
 import sys
 import zlib
@@ -20,11 +21,15 @@ class TopicFeed:
 
     def __init__(self, app: App, file: Path):
         self.app, self.file = app, file
-        self.makers = [(source.topic, maker(source, app.hooks)) for source in app.inputs if not source.feed]
         self.lines = self.serial = self.taken = 0
         self.limit = sys.maxsize  # the number of inputs
         self.with_poison = False
         self._lines_per_input = len(app.inputs) if app.joined else 1
+
+    @functools.cached_property
+    def makers(self) -> list[tuple[str, Callable[[inputs.Fields], inputs.InputRecord]]]:
+        """They may need the application's services."""
+        return [(source.topic, maker(source, self.app)) for source in self.app.inputs if not source.feed]
 
     @property
     def lines_per_second(self) -> int:

@@ -29,7 +29,8 @@ class Warmup:
 
     def __init__(self, collector: Collector):
         self.collector, self.app = collector, collector.app
-        self.proposed: list[str] = []
+        fields = {one.topic: values.samples.id_field for one in self.app.inputs if (values := self.app.values_of(one))}
+        self.proposed = [f"inputs in {topic} have their id in the field {name}" for topic, name in fields.items() if name]
         self.repeating: list[str] = []  # destinations whose inferred number of outputs may count duplicates
         self.guessed: set[str] = set()  # destinations whose number of outputs was inferred
 
@@ -120,7 +121,8 @@ class Warmup:
         shown = f"key {first.key!r:.80}, value {first.value!r:.200}" + (f", headers {first.headers!r:.200}" if first.headers else "")
         raise usage(
             f"the outputs in {to.topic} cannot be matched: they do not contain an input id, such as {inputs.make_id(0)}, {way}",
-            f"the first output has {shown}; specify where the id is with --app-match (with 'key', Ordeal uses ids as input keys). "
+            "".join(f"{text}; " for text in self.proposed)
+            + f"the first output has {shown}; specify where the id is with --app-match (with 'key', Ordeal uses ids as input keys). "
             "For totals per key, use --app-match none; for any other deterministic output, --app-oracle baseline",
         )
 

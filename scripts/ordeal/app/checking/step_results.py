@@ -1,0 +1,54 @@
+"""Attributes findings to the steps that an application was taken through."""
+
+import bisect
+from collections.abc import Mapping
+
+from ordeal.app.checking.checks import Finding
+from ordeal.app.checking.disruptions import Disruptions, Row
+from ordeal.app.checking.properties import OF_RECOVERY, Property
+from ordeal.app.recorded.evidence import Evidence, StepRun
+from ordeal.terminal import count
+
+IN_FLIGHT_MS = 200  # an input or a commit may precede the step that affects its output
+
+
+class StepResults:
+    def __init__(self, evidence: Evidence, disruptions: Disruptions):
+        self._evidence, self._disruptions = evidence, disruptions
+        self._begun = [run for run in evidence.steps if run.from_ms]
+
+    def step_of(self, of: Property, finding: Finding) -> StepRun | None:
+        if of in OF_RECOVERY:
+            return next(reversed(self._begun), None)
+        is_dated_early = finding.to_ms == finding.input.time_ms
+        at = bisect.bisect(self._begun, finding.to_ms + IN_FLIGHT_MS * is_dated_early, key=lambda run: run.from_ms)
+        return self._begun[at - 1] if at else None
+
+    def rows(self, findings: Mapping[Property, list[Finding]], violated: list[Property]) -> list[Row]:
+        found: dict[str, dict[Property, set[int]]] = {run.name: {} for run in self._evidence.steps}
+        for of, some in findings.items():
+            for finding in some:
+                if run := self.step_of(of, finding):
+                    found[run.name].setdefault(of, set()).add(finding.subject)
+        return [self._row([run for run in self._evidence.steps if run.name == name], of_step, violated) for name, of_step in found.items()]
+
+    def _row(self, runs: list[StepRun], found: dict[Property, set[int]], violated: list[Property]) -> Row:
+        reached, in_ns = [run for run in runs if not run.missed], self._evidence.monotonic_ns
+        exits = sum(in_ns(run.from_ms) <= one.from_ns < in_ns(run.to_ms) for run in runs for one in self._disruptions.exits)
+        outcomes = [] if reached else [f"not reached: {runs[0].missed}"]
+        outcomes += [f"{count(len(subjects), of.unit)} {of.violation}" for of, subjects in found.items()]
+        outcomes += [f"exited {count(exits, 'time')} and was restarted"] * bool(exits)
+        return {
+            "name": runs[0].name,
+            "description": runs[0].description,
+            "reached": len(reached),
+            "violated": any(of in violated for of in found),
+            "outcome": "; ".join(outcomes) or "no anomaly",
+            "duration_s": round(max(run.to_ms - run.from_ms for run in runs) / 1000, 1),
+        }
+
+    def notes(self) -> list[str]:
+        names, reached = ({run.name for run in self._evidence.steps if not (only and run.missed)} for only in (False, True))
+        reasons = dict.fromkeys(run.missed for run in self._evidence.steps if run.name not in reached)
+        others = f"; the report lists the others ({'; '.join(reasons)})" if reasons else ""
+        return [f"reached {len(reached)} of {count(len(names), 'step')}{others}"] if names else []

@@ -1,0 +1,39 @@
+"""Derives causes from what the message proxy has seen and done. A function returns an empty string unless that shows the cause."""
+
+from ordeal.app.checking.disruptions import Disruption
+from ordeal.app.recorded.evidence import Evidence, Output
+
+FAILED = "failed with "
+
+
+def _of_writes(faults: list[Disruption], instance: int) -> list[Disruption]:
+    return [one for one in faults if one.outcome and one.message.startswith("Produce ") and instance in (0, *one.instances)]
+
+
+def of_loss(evidence: Evidence, faults: list[Disruption], instance: int) -> str:
+    """`faults` were active between the write of the input and its commit. `instance` is 0 if it is not known."""
+    if evidence.acks == [0] and faults:
+        return "the producer writes with acks=0, so it does not learn that a write has failed"
+    done = "treated the input as done" if evidence.checkpoints else "committed the offset"
+    for fault in reversed(faults):
+        if evidence.acks == [1] and fault.kind == "proc.kill" and not (fault.instances or fault.of_service):
+            return "the producer writes with acks=1, so a leader acknowledged the output and died before it was replicated (use acks=all)"
+        if fault.outcome.startswith(FAILED) and _of_writes([fault], instance):
+            error = fault.outcome.removeprefix(FAILED)
+            return f"the broker rejected a write with {error}, and the application {done} anyway (check the result of each write)"
+        if fault.outcome == "dropped" and fault.message.endswith("request") and _of_writes([fault], instance):
+            return f"the application {done} before the output was acknowledged, and the write never reached the broker"
+    return ""
+
+
+def of_duplicate(faults: list[Disruption], first: Output) -> str:
+    """`faults` were active between the two outputs."""
+    if first.producer < 0 and faults and all(one.outcome == "lost" for one in faults) and _of_writes(faults, 0):
+        return "the response to a write was lost, and the producer repeated it without idempotence (enable.idempotence)"
+    return ""
+
+
+def of_aborted_output(evidence: Evidence) -> str:
+    if evidence.isolation_levels == [0]:
+        return "the consumer fetches with isolation.level=read_uncommitted"
+    return "the client fetches with read_committed, but does not skip aborted records" if evidence.isolation_levels == [1] else ""

@@ -1,0 +1,143 @@
+"""The steps of an application: each is one failure, of one of its requests or of its surroundings."""
+
+import itertools
+import random
+from collections.abc import Collection, Iterable, Mapping
+from typing import NamedTuple
+
+from ordeal.app.declared.declaration import App
+from ordeal.errors import meant, usage
+
+ALL, REQUEST = "all", "app.request"
+VERBS = (REQUEST, "net.partition", "proc.kill", "proc.pause", "proc.restart", "proc.start")
+HELP = "docs/reference/application-steps.md describes the steps"
+OUTAGE_S, TIME_S = 20, 180
+ALWAYS = ("sigterm", "coordinator-loading", "unavailable", "outage")  # without --time, also after TIME_S
+OF_REQUESTS = {
+    "kill-before": "the instance is killed before {request} reaches the broker",
+    "permanent-error": "{request} fails with {permanent}",
+    "pause-after": "the instance is paused, and loses its partitions, before it gets the response to {request}",
+    "lost-response": "{request} is applied, and the connection is reset before the response",
+    "retriable-error": "{request} fails with {retriable}",
+    "kill-after": "the instance is killed before it gets the response to {request}",
+    "delay": "{request} is delayed until the instance has lost its partitions",
+    "pause-before": "the instance is paused, and loses its partitions, before {request} reaches the broker",
+    "unavailable": f"{{request}} fails with {{retriable}} for {OUTAGE_S} s",
+}
+OF_INSTANCES = {
+    "kill": "an instance is killed while it processes records",
+    "sigterm": "an instance gets SIGTERM while it processes records",
+    "pause": "an instance is paused beyond its session timeout",
+    "coordinator-loading": "an instance's coordinators are loading, while it runs and while it restarts",
+    "scale-out": "an instance is added, and removed again",
+    "outage": f"an instance reaches no broker for {OUTAGE_S} s",
+}
+OF_BROKERS = {
+    "leader-failover": "a leader dies with writes that it has not replicated",
+    "coordinator-failover": "the group's coordinator is killed",
+}
+OF_SERVICES = {
+    "service-stall": "{service} cannot be reached, and an instance is killed meanwhile",
+    "service-kill": "{service} is killed",
+    "service-pause": "{service} is paused",
+}
+ERRORS = ("permanent-error", "lost-response", "retriable-error")
+OF_READS = (*ERRORS, "pause-after", "kill-after", "delay")  # a read has no effect, so there is no difference before it
+OF_WRITES = (*OF_READS, "kill-before", "pause-before")
+
+
+class Api(NamedTuple):
+    failures: Collection[str]
+    retriable: str = ""
+    permanent: str = ""
+    trigger: str = ""  # "rebalance" or "restart", if an instance that is processing records does not make this request
+
+
+_TOPIC, _GROUP, _TRANSACTION = (f"{resource}_AUTHORIZATION_FAILED" for resource in ("TOPIC", "GROUP", "TRANSACTIONAL_ID"))
+LOADING, _NOT_LEADER = "COORDINATOR_LOAD_IN_PROGRESS", "NOT_LEADER_OR_FOLLOWER"
+APIS = {
+    "Produce": Api(OF_REQUESTS, _NOT_LEADER, _TOPIC),
+    "OffsetCommit": Api(OF_WRITES, "NOT_COORDINATOR", _GROUP),
+    "TxnOffsetCommit": Api(OF_WRITES, "NOT_COORDINATOR", _GROUP),
+    "EndTxn": Api(OF_WRITES, "NOT_COORDINATOR", _TRANSACTION),
+    "ShareAcknowledge": Api(OF_WRITES),
+    "Fetch": Api(OF_READS, _NOT_LEADER, _TOPIC),
+    "ShareFetch": Api(OF_WRITES),
+    "AddPartitionsToTxn": Api(OF_WRITES, "CONCURRENT_TRANSACTIONS", _TOPIC),
+    "AddOffsetsToTxn": Api(OF_WRITES, "CONCURRENT_TRANSACTIONS", _GROUP),
+    "OffsetFetch": Api(OF_READS, LOADING, _GROUP, "rebalance"),
+    "Heartbeat": Api(ERRORS, "NOT_COORDINATOR", _GROUP),
+    "ConsumerGroupHeartbeat": Api(ERRORS, "NOT_COORDINATOR", _GROUP),
+    "ShareGroupHeartbeat": Api(ERRORS, "NOT_COORDINATOR", _GROUP),
+    "SyncGroup": Api(OF_WRITES, "REBALANCE_IN_PROGRESS", _GROUP, "rebalance"),
+    "JoinGroup": Api(OF_WRITES, "COORDINATOR_NOT_AVAILABLE", _GROUP, "rebalance"),
+    "InitProducerId": Api(ERRORS, LOADING, trigger="restart"),
+    "FindCoordinator": Api(ERRORS, "COORDINATOR_NOT_AVAILABLE", trigger="restart"),
+    "Metadata": Api(ERRORS, "LEADER_NOT_AVAILABLE", trigger="restart"),
+}
+COMMITS = ("OffsetCommit", "TxnOffsetCommit", "EndTxn", "ShareAcknowledge")
+PER_TOPIC = ("kill-before", "permanent-error")  # of Produce
+# A short trial gets the steps that find the most mistakes. The others follow in a random order, so that seeds complement each other.
+FIRST = ("kill-before", "permanent-error", "service-stall", "kill", "pause-after", "lost-response", "sigterm", "service-kill",
+         "leader-failover", "pause", "retriable-error", "coordinator-loading", "unavailable", "outage", "kill-after",
+         "scale-out")  # fmt: skip
+
+
+class Step(NamedTuple):
+    stage: str
+    api: str
+    failure: str
+    subject: str = ""  # a topic or a service
+
+    @property
+    def name(self) -> str:
+        return ":".join(filter(None, self))
+
+    @property
+    def error(self) -> str:
+        api = APIS.get(self.api, Api(()))
+        return {"permanent-error": api.permanent, "retriable-error": api.retriable, "unavailable": api.retriable}.get(self.failure, "")
+
+    @property
+    def description(self) -> str:
+        text = (OF_REQUESTS | OF_INSTANCES | OF_BROKERS | OF_SERVICES)[self.failure]
+        request = self.api + f" to {self.subject}" * bool(self.subject)
+        return text.format(request=request, permanent=self.error, retriable=self.error, service=f"the service {self.subject}")
+
+
+def matches(name: str, pattern: str) -> bool:
+    """A pattern has consecutive parts of a name."""
+    return pattern == ALL or f":{pattern}:" in f":{name}:"
+
+
+def of_stage(stage: str, apis: Collection[str], topics: Collection[str]) -> Iterable[Step]:
+    """`topics` are those that the stage writes."""
+    yield from (Step(stage, "", failure) for failure in OF_INSTANCES)
+    for api, failure in itertools.product(APIS, OF_REQUESTS):
+        step = Step(stage, api, failure)
+        if api in apis and failure in APIS[api].failures and (step.error or not failure.endswith("-error")):
+            is_split = api == "Produce" and failure in PER_TOPIC and len(topics) > 1
+            yield from (step._replace(subject=topic) for topic in (sorted(topics) if is_split else [""]))
+
+
+def listed(app: App, apis: Mapping[str, Collection[str]], topics: Mapping[str, Collection[str]], seed: int = 0) -> list[Step]:
+    """Returns the steps in the order in which they run. The mappings are by stage."""
+    found = [step for stage in apis for step in of_stage(stage, apis[stage], topics[stage])]
+    found += [Step("", "", failure) for failure in OF_BROKERS]
+    found += [Step("", "", failure, service) for failure in OF_SERVICES for service in app.service_commands]
+
+    def rank(step: Step) -> tuple[int, float]:
+        if step.api in ("", "Produce", *COMMITS) and step.failure in FIRST:
+            return 0, FIRST.index(step.failure)
+        return 1 if step.failure in ERRORS else 2, random.Random(f"{seed} {step.name}").random()
+
+    return sorted(found, key=rank)
+
+
+def check_patterns(app: App) -> None:
+    stages = list(app.stages) or [""]
+    for pattern in app.steps:
+        topics = ["", pattern.rpartition(":")[2]] if pattern.count(":") > 1 else []  # the warm-up shows which exist
+        names = [step.name for step in listed(app, dict.fromkeys(stages, APIS), dict.fromkeys(stages, topics))]
+        if not any(matches(name, pattern) for name in names):
+            raise usage(f"app.steps: there is no step {pattern!r}{meant(pattern, [*names, *APIS, *OF_REQUESTS])}", HELP)

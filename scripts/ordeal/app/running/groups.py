@@ -1,0 +1,78 @@
+"""Finds the instances among the members of an application's groups, and expires their sessions."""
+
+from collections.abc import Iterable, Mapping
+from typing import NamedTuple
+
+from ordeal import layout
+from ordeal.credentials import secured
+from ordeal.kafka import schema
+from ordeal.kafka.admin import Dial
+from ordeal.kafka.codec import Values
+from ordeal.kafka.error_codes import Error, first_error
+from ordeal.situations.cluster import Cluster
+from ordeal.situations.outcomes import NotReached
+from ordeal.targets.base import Target
+
+CLASSIC = ""
+PROTOCOLS = ("Consumer", "Share", "Streams", CLASSIC)  # the prefixes of their APIs
+
+
+class Member(NamedTuple):
+    id: str
+    instance: int
+    is_static: bool
+
+
+class Group(NamedTuple):
+    protocol: str
+    is_stable: bool
+    members: list[Member]
+
+
+class Groups:
+    def __init__(self, target: Target, dial: Dial, instances_by_host: Mapping[str, int], names: Iterable[str]):
+        brokers = {node: (target.address(node), layout.CLIENT_PORT) for node in target.nodes()}
+        self.cluster = Cluster(brokers, secured(dial, target.credentials), time_scale=1)
+        self.names, self._instances = sorted(names), instances_by_host
+        self._protocols: dict[str, str] = {}
+
+    def _call(self, node: int, api: str, request: Values) -> Values:
+        try:
+            return self.cluster.call(node, api, request)
+        except NotReached:
+            return {"ErrorCode": Error.REQUEST_TIMED_OUT}
+
+    def topic_names(self) -> dict[str, str]:
+        topics = self._call(self.cluster.any_node(), "Metadata", {"Topics": None}).get("Topics", ())
+        return {topic["TopicId"]: topic["Name"] for topic in topics if "TopicId" in topic}
+
+    def coordinator(self, name: str) -> int:
+        return int(self._call(self.cluster.any_node(), "FindCoordinator", {"Key": name}).get("NodeId", -1))
+
+    def describe(self, name: str) -> Group | None:
+        """Returns None if its coordinator is not available."""
+        node = self.coordinator(name)
+        for protocol in [self._protocols[name]] if name in self._protocols else PROTOCOLS:
+            api, key = (f"{protocol}GroupDescribe", "GroupIds") if protocol else ("DescribeGroups", "Groups")
+            if api not in schema.apis() or first_error(response := self._call(node, api, {key: [name]})):
+                continue
+            [group] = response["Groups"]
+            if members := [self._member(row) for row in group["Members"]]:
+                self._protocols[name] = protocol
+            return Group(protocol, group["GroupState"] in ("Stable", "Empty"), members)
+        return None
+
+    def _member(self, row: Values) -> Member:
+        is_static = bool(row.get("GroupInstanceId") or row.get("InstanceId"))
+        return Member(row["MemberId"], self._instances.get(row["ClientHost"].rpartition("/")[2], 0), is_static)
+
+    def expire(self, instance: int, with_static: bool = True) -> bool:
+        """Removes its members, as the coordinator would after their session timeout. Returns whether it has removed any."""
+        removed = False
+        for name in self.names:
+            group = self.describe(name) or Group(CLASSIC, False, [])
+            api, more = (f"{group.protocol}GroupHeartbeat", {"MemberEpoch": -1}) if group.protocol else ("LeaveGroup", {})
+            for member in group.members:
+                if member.instance == instance and (with_static or not member.is_static):
+                    removed |= not first_error(self._call(self.coordinator(name), api, {"GroupId": name, "MemberId": member.id} | more))
+        return removed

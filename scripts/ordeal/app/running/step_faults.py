@@ -1,0 +1,188 @@
+"""Injects the failure of one step."""
+
+import contextlib
+import itertools
+import math
+import time
+from collections.abc import Callable, Iterator
+
+from ordeal.app.declared import services, steps
+from ordeal.app.declared.steps import Step
+from ordeal.app.running.app_processes import AppProcesses
+from ordeal.app.running.progress import Progress
+from ordeal.app.running.recovery import Recovery, session_s
+from ordeal.app.running.wire import Wire
+from ordeal.situations.cluster import Partition
+from ordeal.situations.outcomes import NotReached
+from ordeal.testbed.app_hosts import host_of
+
+COMMAND_S = 300
+REQUEST_S = 8  # for a request that the instance makes all the time
+# A request is held for less than common request timeouts. After those, KAFKA-17754 lets it end another transaction.
+HELD_S = 6
+PAUSE_MAX_S, BRIEF_S, RUN_AHEAD_S = 10, 1.5, 0.3
+
+
+class StepFaults:
+    """Its methods raise NotReached."""
+
+    def __init__(self, processes: AppProcesses, wire: Wire, recovery: Recovery, progress: Progress):
+        self._processes, self._wire, self._recovery, self._progress = processes, wire, recovery, progress
+        self._monitor, self._app, self._groups = processes.monitor, processes.instances.app, recovery.groups
+        self._ids = (f"a{number}" for number in itertools.count(1))
+        self.deadline, self.status, self._instance = math.inf, "", 0
+
+    def wait(self, timeout_s: float, ready: Callable[[], object] = lambda: False) -> None:
+        self._monitor.wait_for(ready, min(timeout_s, self.deadline - time.monotonic()), "drive", self.status)
+
+    def inject(self, step: Step, instance: int) -> None:
+        self._instance = instance
+        if step.api:
+            self._of_request(step)
+        elif step.failure in steps.OF_INSTANCES:
+            self._of_instance(step)
+        elif step.failure in steps.OF_BROKERS:
+            self._of_broker(step)
+        else:
+            self._of_service(step)
+
+    @contextlib.contextmanager
+    def _active(self, verb: str, on: object = "", trigger: str = "", **params: object) -> Iterator[None]:
+        nemesis, name = self._monitor.nemesis, next(self._ids)
+        pending = nemesis.send("fault.begin", id=name, do=verb, on=on or host_of(self._instance), hold=f"{COMMAND_S}s", params=params)
+        obstacle = ""
+        if verb == steps.REQUEST:
+            self._monitor.wait_for(lambda: name in self._wire.armed or pending.done(), COMMAND_S)
+            try:
+                self._provoke(trigger, pending.done)
+            except NotReached as reason:
+                obstacle = str(reason)
+            self._wire.cancel(name)
+        if (reply := self._monitor.wait_while(pending, "drive", self.status, COMMAND_S))["status"] != "begun":
+            raise NotReached(obstacle or reply["evidence"])
+        try:
+            yield
+        except NotReached:  # any other error ends the trial, and its faults with it
+            self._heal(name)
+            raise
+        self._heal(name)
+
+    def _heal(self, name: str) -> None:
+        self._monitor.wait_while(self._monitor.nemesis.send("fault.heal", id=name), "drive", self.status, COMMAND_S)
+
+    def _provoke(self, trigger: str, has_fired: Callable[[], bool]) -> None:
+        if not trigger:
+            return self.wait(REQUEST_S + self._progress.commit_interval_s, has_fired)
+        if trigger == "restart" or not self._groups.expire(self._instance):
+            self._restart("proc.kill")
+        worked = self._work([self._instance])
+        self.wait(self._app.start_s, lambda: has_fired() or (self._work([self._instance]) > worked and self._recovery.is_complete()))
+        self.wait(BRIEF_S, has_fired)
+
+    def _work(self, instances: list[int], apis: tuple[str, ...] = ("Produce", *steps.COMMITS)) -> int:
+        return sum(made.total for one in instances for api, made in self._wire.requests(one).items() if api in apis)
+
+    def _restart(self, verb: str) -> None:
+        with self._active(verb):
+            self._groups.expire(self._instance, with_static=False)
+
+    def _of_request(self, step: Step) -> None:
+        action, _, moment = step.failure.partition("-")
+        outcome = step.error or {"lost": "lose_response", "kill": "drop"}.get(action, "hold")
+        reply = action == "lost" or moment == "after" or (action == "delay" and steps.APIS[step.api].failures == steps.OF_READS)
+        if reply and step.api == "Produce" and self._wire.acks == [0]:
+            raise NotReached("with acks=0, there is no response")
+        params = {"api": step.api, "outcome": outcome, "reply": reply, "topic": step.subject, "count": int(step.failure in steps.ERRORS)}
+        given = {key: value for key, value in params.items() if value} | {"timeout": f"{COMMAND_S}s"}
+        # The fault of the request ends first, so that it cannot affect the next incarnation.
+        with contextlib.ExitStack() as of_process, self._active(steps.REQUEST, "", steps.APIS[step.api].trigger, **given):
+            if action == "kill":
+                self._let_run_ahead(until_commit=step.api == "Produce")
+                of_process.enter_context(self._active("proc.kill"))
+                of_process.callback(self._groups.expire, self._instance, with_static=False)
+            elif action == "pause":
+                of_process.enter_context(self._active("proc.pause"))
+                self._lose_partitions()
+            elif action == "delay":
+                self._lose_partitions()
+            elif action == "unavailable":
+                self.wait(steps.OUTAGE_S)
+            elif action == "permanent" and step.api == "OffsetFetch":  # a broker that denies it also denies the heartbeats
+                self.wait(RUN_AHEAD_S)
+                self._groups.expire(self._instance)
+
+    def _let_run_ahead(self, until_commit: bool) -> None:
+        """An application that does not wait for the outcome gets the time to commit."""
+        before, timeout_s = self._work([self._instance], steps.COMMITS), min(HELD_S, 1.2 * self._progress.commit_interval_s)
+        self.wait(timeout_s * until_commit, lambda: self._work([self._instance], steps.COMMITS) > before)
+        self.wait(RUN_AHEAD_S)
+
+    def _lose_partitions(self) -> None:
+        """Waits until the other members have taken over, unless an open transaction keeps them from it."""
+        if not self._groups.expire(self._instance):
+            return self.wait(BRIEF_S)
+        self._progress.mark(needs_commits=True)
+        self.wait(HELD_S - BRIEF_S, lambda: all(group and group.is_stable for group in map(self._groups.describe, self._groups.names)))
+        self.wait(BRIEF_S, self._progress.has_passed)
+
+    def _of_instance(self, step: Step) -> None:
+        match step.failure:
+            case "kill" | "sigterm":
+                self._restart("proc.kill" if step.failure == "kill" else "proc.restart")
+            case "pause":
+                with self._active("proc.pause"):
+                    self.wait(min(PAUSE_MAX_S, session_s(self._progress.logs) or PAUSE_MAX_S))
+                    self._lose_partitions()
+            case "outage":
+                with self._active("net.partition"):
+                    self.wait(steps.OUTAGE_S)
+            case "coordinator-loading":
+                for trigger in ("", "restart") if self._work([self._instance], steps.COMMITS) else ("restart",):
+                    with self._active(steps.REQUEST, "", trigger, outcome=steps.LOADING, timeout=f"{COMMAND_S}s"):
+                        self.wait(BRIEF_S)
+                    self.wait(self._app.start_s, self._recovery.is_complete)
+            case "scale-out":
+                self._scale_out(step.stage)
+
+    def _scale_out(self, stage: str) -> None:
+        spares = [one for one in self._processes.started if one > self._app.instances and self._app.stage_of(one) == stage][:1]
+        if not spares:
+            raise NotReached("there is no spare instance")
+        before = self._work(spares)
+        with self._active("proc.start", host_of(spares[0])):
+            self.wait(PAUSE_MAX_S, lambda: self._work(spares) > before)
+            self.wait(RUN_AHEAD_S)
+        self._groups.expire(spares[0])
+
+    def _of_broker(self, step: Step) -> None:
+        """The leader stays down until another one is elected, so that it has to truncate its log."""
+        cluster, at = self._groups.cluster, Partition([*self._app.output_topics, *self._app.topics, "t"][0], 0)
+        is_of_leader = step.failure == "leader-failover"
+
+        def holder() -> int:
+            return cluster.roles(at).leader if is_of_leader else self._groups.coordinator(self._app.group)
+
+        if not (is_of_leader or self._app.group):
+            raise NotReached("the application has no group")
+        if len(cluster.nodes) < 3 or len(cluster.roles(at).isr) < 2 or (node := holder()) < 0:
+            raise NotReached("no other broker can take over")
+        with cluster.failing(node), contextlib.ExitStack() as faults:
+            if is_of_leader:
+                links = {"from": f"n{node}", "to": f"all - n{node}"}
+                faults.enter_context(self._active("net.partition", links, shape="link", listeners=["replication"]))
+                self.wait(2 * RUN_AHEAD_S)
+            with self._active("proc.kill", f"n{node}"):
+                faults.close()
+                self.wait(steps.OUTAGE_S, lambda: holder() not in (node, -1))
+        self.wait(COMMAND_S, lambda: node in cluster.roles(at).isr or node not in cluster.roles(at).replicas)
+
+    def _of_service(self, step: Step) -> None:
+        host = next(host for host, name in services.started(self._app).items() if name == step.subject)
+        if step.failure == "service-stall":
+            with self._active("net.partition", {"from": host_of(self._instance), "to": host}, shape="link"):
+                self.wait(RUN_AHEAD_S)
+                self._let_run_ahead(until_commit=True)
+                self._restart("proc.kill")
+        else:
+            with self._active("proc.kill" if step.failure == "service-kill" else "proc.pause", host):
+                self.wait(2 * BRIEF_S)

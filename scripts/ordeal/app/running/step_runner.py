@@ -1,0 +1,128 @@
+"""Takes an application through its steps. Each begins when every instance has recovered from the previous one."""
+
+import random
+import time
+from typing import Any
+
+from ordeal.app.declared import steps
+from ordeal.app.declared.steps import Step
+from ordeal.app.recorded.evidence import StepRun
+from ordeal.app.running.app_processes import AppProcesses
+from ordeal.app.running.progress import Progress
+from ordeal.app.running.recovery import Recovery, wall_ms
+from ordeal.app.running.step_faults import HELD_S, StepFaults
+from ordeal.app.running.wire import Wire
+from ordeal.errors import usage
+from ordeal.situations.outcomes import NotReached
+from ordeal.targets.base import Target
+from ordeal.testbed.app_hosts import instance_on
+
+NO_TIME, NOT_RECOVERED = "the time was up", "the application had not recovered from"
+POLL_S, ACTIVE_NS = 0.1, 5 * 10**8
+DURATIONS_S = {"outage": steps.OUTAGE_S, "unavailable": steps.OUTAGE_S, "pause": HELD_S}
+# A kill before the next commit would hide a write that the application has given up, because the input would be read again.
+NEED_COMMITS = ("Produce:permanent-error", "Produce:unavailable", "leader-failover")
+
+
+def doubts_of(runs: list[StepRun], patterns: list[str]) -> list[str]:
+    """A pattern must have a step that was reached, and a stall must not have ended the steps, even if it was over later."""
+    selections = [[run for run in runs if steps.matches(run.name, pattern)] for pattern in patterns]
+    missed = [some[0] for some in selections if all(run.missed for run in some)]
+    doubts = [f"the step {run.name} was not reached: {run.missed}" for run in missed]
+    return doubts + [f"the steps ended early, because {run.missed}" for run in runs if run.missed.startswith(NOT_RECOVERED)][:1]
+
+
+class StepRunner:
+    def __init__(self, target: Target, processes: AppProcesses, wire: Wire, recovery: Recovery, progress: Progress):
+        self._app, self._monitor, self._wire, self._recovery, self._progress = (
+            processes.instances.app,
+            processes.monitor,
+            wire,
+            recovery,
+            progress,
+        )
+        self._faults = StepFaults(processes, wire, recovery, progress)
+        self._repeats, self._chance = target.spec.repeats_app_steps, random.Random(target.spec.seed)
+        self._steps = self._selected(target.spec.seed)
+        self._queue = list(self._steps)
+        self._runs: list[StepRun] = []
+        self._down: set[int] = set()  # the instances that have exited by themselves
+        self._obstacle, self._began = NO_TIME, time.monotonic()
+        self._monitor.observers.append(self)
+
+    def _instances(self, stage: str) -> list[int]:
+        return [one for one in range(1, self._app.instances + 1) if stage in ("", self._app.stage_of(one))]
+
+    def _selected(self, seed: int) -> list[Step]:
+        stages = {stage: self._instances(stage) for stage in sorted(self._app.stages) or [""]}
+        apis = {stage: {api for one in some for api in self._wire.requests(one)} for stage, some in stages.items()}
+        possible = steps.listed(self._app, apis, {stage: self._wire.topics_written(some) for stage, some in stages.items()}, seed)
+        for pattern in self._app.steps:
+            if not any(steps.matches(step.name, pattern) for step in possible):
+                raise usage(f"the application has no step {pattern}, because it made no such request during the warm-up", steps.HELP)
+        return [step for step in possible if any(steps.matches(step.name, pattern) for pattern in self._app.steps)]
+
+    def event(self, event: dict[str, Any]) -> None:
+        """An instance restarts after a second. From then on, its members may be those of the new process."""
+        if event.get("event") == "app.start":
+            self._down.discard(instance_on(event["id"]))
+        elif event.get("event") == "app.exit" and not event.get("expected") and instance_on(event["id"]) <= self._app.instances:
+            self._down.add(instance_on(event["id"]))
+            if time.monotonic_ns() - event["t"] < ACTIVE_NS:
+                self._recovery.groups.expire(instance_on(event["id"]), with_static=False)
+
+    def tick(self) -> None:
+        pass
+
+    def run_next(self, deadline: float) -> bool:
+        """Returns whether the trial should go on."""
+        self._faults.deadline, left_s = deadline, deadline - time.monotonic()
+        if not self._queue and self._repeats:
+            reached = {run.name for run in self._runs if not run.missed}
+            self._queue = [step for step in self._chance.sample(self._steps, len(self._steps)) if step.name in reached]
+        self._queue = [step for step in self._queue if DURATIONS_S.get(step.failure, 0) < left_s]
+        if not self._repeats and self._app.steps == [steps.ALL] and time.monotonic() - self._began > steps.TIME_S:
+            self._queue = [step for step in self._queue if step.failure in steps.ALWAYS]
+        if not self._queue:
+            return False
+        step, from_ms, missed = self._queue.pop(0), wall_ms(), ""
+        self._faults.status = f"step {len(self._runs) + 1}{f' of {len(self._steps)}' * (not self._repeats)}, {step.name}"
+        try:
+            self._faults.inject(step, self._victim(step))
+        except NotReached as reason:
+            missed = str(reason) if time.monotonic() < deadline else NO_TIME
+        recovered = self._await_recovery(step, deadline)
+        self._runs.append(StepRun(step.name, step.description, missed, from_ms, wall_ms()))
+        return recovered
+
+    def _victim(self, step: Step) -> int:
+        """Chooses among the instances that have just made the request, or have just processed records."""
+        apis = [step.api] if step.api and not steps.APIS[step.api].trigger else ["Produce", *steps.COMMITS]
+        last = {
+            one: max((made.last_ns for api, made in self._wire.requests(one).items() if api in apis), default=0)
+            for one in self._instances(step.stage)
+        }
+        return self._chance.choice([one for one, at_ns in last.items() if max(last.values()) - at_ns < ACTIVE_NS])
+
+    def _await_recovery(self, step: Step, deadline: float) -> bool:
+        recovery, progress = self._recovery, self._progress
+        recovery.begin()
+        self._faults.wait(2 * POLL_S)
+        progress.mark(progress.commit_interval_s < HELD_S or any(steps.matches(step.name, one) for one in NEED_COMMITS))
+        while time.monotonic() < deadline:
+            if all([progress.has_passed(), recovery.is_complete(), not self._down]):
+                return True
+            if (
+                recovery.is_overdue(progress.logs)
+                or recovery.is_absence_overdue(progress.logs)
+                or recovery.is_stalled(progress.logs, progress.waiting())
+            ):
+                self._obstacle = f"{NOT_RECOVERED} {step.name}"
+                break
+            self._faults.wait(POLL_S)
+        return False
+
+    def finish(self) -> list[StepRun]:
+        self._monitor.observers.remove(self)
+        begun = {run.name for run in self._runs}
+        return self._runs + [StepRun(step.name, step.description, self._obstacle) for step in self._steps if step.name not in begun]

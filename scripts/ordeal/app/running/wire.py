@@ -1,0 +1,131 @@
+"""Observes an application's requests through the trial's message proxy, and injects app.request."""
+
+import contextlib
+import socket
+import tempfile
+import threading
+import time
+from collections.abc import Iterable, Mapping
+from pathlib import Path
+from typing import Any
+
+from ordeal.app.declared.steps import HELP, REQUEST
+from ordeal.app.recorded.evidence import Evidence
+from ordeal.arguments import seconds_of
+from ordeal.errors import OrdealError, meant, usage
+from ordeal.injection.delegate import Fault, Injector, Missed
+from ordeal.interception import faults, possible_errors
+from ordeal.interception.faults import Rule
+from ordeal.interception.interceptor import Interceptor
+from ordeal.interception.proxy import RESPONSE_S, Proxy, Requests
+from ordeal.kafka.codec import Values
+from ordeal.terminal import count
+from ordeal.testbed.app_hosts import host_of, instance_on
+from ordeal.testbed.nemesis import Nemesis
+
+ACTIONS = {"lose_response": "lost", "hold": "held", "drop": "dropped"}
+POLL_S = 0.01
+
+
+def rules_of(params: Mapping[str, Any], hosts: tuple[str, ...]) -> list[Rule]:
+    """Raises a usage error if no broker can produce that outcome."""
+    api, outcome = params.get("api", ""), params["outcome"]
+    applied = params.get("reply", False) or outcome == "lose_response"
+    matching = (params.get("topic", ""), "", params.get("count"), applied)
+    if outcome in ACTIONS:
+        return [Rule(outcome, api, *matching, hosts=hosts)]
+    errors = {name: " ".join(of).split() for name, of in possible_errors.BY_API.items()}
+    if not (possible := [name for name in errors if outcome in errors[name]]):
+        known = [*ACTIONS, *(error for some in errors.values() for error in some)]
+        raise usage(f"the outcome {outcome!r} is neither an error nor one of {', '.join(ACTIONS)}{meant(outcome, known)}", HELP)
+    return [
+        Rule("fail", one, *matching, possible_errors.checked(one, outcome, applied), hosts=hosts) for one in ([api] if api else possible)
+    ]
+
+
+class Wire(Injector):
+    verbs = (REQUEST,)
+
+    def __init__(self, instances: Iterable[int]):
+        self._instances = instances
+        self.armed: dict[str, dict[Rule, faults.Fault]] = {}  # by the id of the fault
+        self._cancelled: set[str] = set()
+        self._is_over = threading.Event()
+        self._topic_names: Mapping[str, str] = {}
+        self._resources = contextlib.ExitStack()
+
+    def setup_fields(self, directory: Path) -> dict[str, object]:
+        return {"messages": True}
+
+    def attach(self, nemesis: Nemesis, directory: Path) -> None:
+        scratch = Path(self._resources.enter_context(tempfile.TemporaryDirectory(prefix="ordeal-wire-")))
+        with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as listener:
+            listener.bind(str(scratch / "link"))
+            listener.listen(1)
+            listener.settimeout(RESPONSE_S)
+            nemesis.call("proxy.attach", path=listener.getsockname())
+            self._proxy = self._resources.enter_context(contextlib.closing(Proxy(listener.accept()[0])))
+        self._interceptor = Interceptor(self._proxy, scratch, self._topic_name)
+        self._samples = {
+            (instance, api): self._interceptor.add(Rule("expect", api, "", "", faults.REQUESTS_MAX, False, hosts=(host_of(instance),)))
+            for instance in self._instances
+            for api in ("Produce", "Fetch")
+        }
+
+    def close(self) -> None:
+        self.stop_waiting()
+        self._resources.close()
+
+    def _topic_name(self, name_or_id: str) -> str:
+        return self._topic_names.get(name_or_id, name_or_id)
+
+    def end_warmup(self, topic_names: Mapping[str, str]) -> None:
+        self._topic_names = topic_names
+        for sample in self._samples.values():
+            sample.end(check=False)
+
+    def _sampled(self, api: str, instances: Iterable[int]) -> list[Values]:
+        return [request for instance in instances for request in self._samples[instance, api].requests]
+
+    def topics_written(self, instances: Iterable[int]) -> set[str]:
+        topics = (topic for request in self._sampled("Produce", instances) for topic in request["TopicData"])
+        return {topic.get("Name") or self._topic_name(topic["TopicId"]) for topic in topics}
+
+    @property
+    def acks(self) -> list[int]:
+        return sorted({request["Acks"] for request in self._sampled("Produce", self._instances)})
+
+    def describe(self, evidence: Evidence) -> None:
+        evidence.acks = self.acks
+        evidence.isolation_levels = sorted({request.get("IsolationLevel", 0) for request in self._sampled("Fetch", self._instances)})
+
+    def requests(self, instance: int) -> dict[str, Requests]:
+        """Returns those since the start of the trial, by API."""
+        self._proxy.flush()
+        return self._proxy.requests.get(host_of(instance), {})
+
+    def cancel(self, fault_id: str) -> None:
+        """The fault is missed, unless a request has met it already."""
+        self._cancelled.add(fault_id)
+
+    def stop_waiting(self) -> None:
+        self._is_over.set()
+
+    def begin(self, fault: Fault) -> str:
+        if not all(map(instance_on, fault.targets)):
+            raise OrdealError(f"its targets must be instances of the application, not {', '.join(fault.targets)}")
+        handles = self.armed[fault.id] = {rule: self._interceptor.add(rule) for rule in rules_of(fault.params, tuple(fault.targets))}
+        deadline = time.monotonic() + seconds_of(fault.params.get("timeout", "30s"))
+        while not any(handle.fired for handle in handles.values()):
+            if self._is_over.wait(POLL_S) or fault.id in self._cancelled or time.monotonic() > deadline:
+                self.heal(fault)
+                break
+        if not (rule := next((rule for rule, handle in handles.items() if handle.fired), None)):
+            raise Missed("no matching request was seen")
+        return f"{rule.api}{' reply' * rule.applied} {ACTIONS.get(rule.action) or f'failed with {rule.error.name}'}"
+
+    def heal(self, fault: Fault) -> str:
+        for handle in self.armed[fault.id].values():
+            handle.end(check=False)
+            handle.requests.clear()
+        return f"{count(sum(handle.fired for handle in self.armed[fault.id].values()), 'request')} affected"

@@ -1,0 +1,1 @@
+"""Avro and Protobuf records in the wire format of a Schema Registry."""

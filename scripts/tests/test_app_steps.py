@@ -1,0 +1,146 @@
+"""The choice of an application's steps, and the causes and stages that their evidence shows."""
+
+import pytest
+from app_recording import Recording, explanation, violated
+from test_app import spec_of
+
+from ordeal.app.declared import steps
+from ordeal.app.declared.declaration import App
+from ordeal.app.recorded import stages
+from ordeal.app.recorded.evidence import StepRun
+from ordeal.app.running import step_runner
+from ordeal.commands import run
+from ordeal.errors import OrdealError
+from ordeal.interception import possible_errors
+from ordeal.trial import options
+
+
+def test_each_step_has_a_name_that_selects_it_and_an_error_that_a_broker_can_return():
+    app = App(service_commands={"db": "x"})
+    listed = steps.listed(app, {"": steps.APIS}, {"": ["a", "b"]})
+    app.steps = [step.name for step in listed]
+    steps.check_patterns(app)
+    for step in listed:
+        assert [name for name in app.steps if steps.matches(name, step.name)] == [step.name]
+        assert not step.error or possible_errors.checked(step.api, step.error, applied=False)
+
+
+@pytest.mark.parametrize(
+    ("arguments", "plan", "repeats"),
+    [
+        ("", "app-steps", False),
+        ("--time 20s", "app-steps", True),
+        ("--plan app-steps", "app-steps", False),
+        *((one, "app", False) for one in ("--plan app", "--security ssl", "--app-oracle baseline", "--max-unavailable 9s")),
+    ],
+)
+def test_steps_are_the_default_where_they_apply(arguments, plan, repeats):
+    spec = options.resolve(run.parser().parse_args(["--app", "a", *arguments.split()]))
+    assert (spec.plan_name, bool(spec.app["steps"]), spec.repeats_app_steps) == (plan, plan == "app-steps", repeats)
+
+
+REQUEST = "{command: a}\nsteps: [{do: app.request, on: app, hold: 1s, params: {%s}}]"
+
+
+@pytest.mark.parametrize(
+    ("section", "arguments", "message"),
+    [
+        ("{command: a}", "--app-steps Produce:kil-before", "Produce:kill-before"),
+        ("{command: a}", "--app-steps Fetch:kill-before", "no step"),
+        ("{command: a}", "--app-steps sigterm,", "no step ''"),
+        ("{command: a}", "--app-steps sigterm --security ssl", "--security ssl"),
+        ("{command: a, steps: [kill]}\nsteps: []", "", "a plan that has `steps`"),
+        ("{command: a, stages: {x: b}}", "", "can have neither"),
+        ("{stages: {x: {instances: 1}}}", "", "app.stages.x: a stage needs"),
+        ("{stages: {'x:y': b}}", "", "a name must"),
+        (REQUEST % "api: Produce, outcome: NOT_COORDINATOR", "", "does not return NOT_COORDINATOR"),
+        (REQUEST % "api: Produce, outcome: MESSAGE_TOO_LARGE, reply: true", "", "has not applied"),
+        (REQUEST % "api: Produce, outcome: lose-response", "", "lose_response"),
+        (REQUEST % "api: produce, outcome: hold", "", "no API 'produce'"),
+    ],
+)
+def test_an_impossible_step_is_rejected(tmp_path, section, arguments, message):
+    with pytest.raises(OrdealError) as caught:
+        spec_of(tmp_path, section, *arguments.split())
+    assert caught.value.code == 64 and message in caught.value.message
+
+
+def test_a_requested_step_that_was_missed_and_an_early_end_rule_out_a_pass():
+    runs = [StepRun("kill", "", "", 1, 2), StepRun("outage", "", step_runner.NO_TIME)]
+    assert not step_runner.doubts_of(runs, ["all"])
+    assert step_runner.doubts_of(runs, ["kill", "outage"]) == ["the step outage was not reached: the time was up"]
+    assert step_runner.doubts_of([runs[0], StepRun("outage", "", f"{step_runner.NOT_RECOVERED} kill")], ["all"])
+
+
+def losing(*fault):
+    recording = Recording(3)
+    recording.assign(1)
+    recording.output(0, 2)
+    recording.fault(fault[0], fault[1], 50, *fault[2:])
+    recording.commit(3)
+    return recording
+
+
+@pytest.mark.parametrize(
+    ("fault", "acks", "cause"),
+    [
+        (("app.request", "c101", "Produce failed with INVALID_RECORD; 1 request affected"), -1, "a write with INVALID_RECORD, and"),
+        (("app.request", "c101", "Produce dropped"), -1, "before the output was acknowledged"),
+        (("app.request", "c101", "Produce dropped"), 0, "acks=0"),
+        (("proc.kill", "n1"), 1, "acks=1"),
+        (("proc.kill", "n1"), -1, ""),
+        (("proc.kill", "c101"), 1, ""),
+        (("app.request", "c102", "Produce failed with INVALID_RECORD"), -1, ""),
+        (("app.request", "c101", "Produce reply dropped"), -1, ""),
+        (("app.request", "c101", "OffsetCommit failed with NOT_COORDINATOR"), -1, ""),
+    ],
+)
+def test_the_wire_explains_a_loss_only_if_it_shows_the_cause(fault, acks, cause):
+    named = explanation(losing(*fault).assess("at-least-once", acks=[acks])).partition("Cause: ")[2]
+    assert cause in named and bool(cause) == bool(named)
+
+
+@pytest.mark.parametrize("producer", [-1, 7])
+def test_a_lost_response_explains_a_duplicate_only_without_idempotence(producer):
+    recording = Recording(1)
+    recording.output(0, producer=producer)
+    recording.fault("app.request", "c101", 50, "Produce reply lost")
+    recording.output(0, producer=producer)
+    recording.commit(1)
+    assert ("repeated it without idempotence" in explanation(recording.assess("at-most-once"))) == (producer < 0)
+
+
+def test_a_loss_belongs_to_the_step_in_which_it_was_committed():
+    recording = losing("proc.kill", "c101")
+    runs = [StepRun(name, "", "", recording.now + at, recording.now + at + 100) for name, at in (("a", -150), ("b", -50), ("c", 50))]
+    assert explanation(recording.assess("at-least-once", steps=runs)).endswith("--app-steps b")
+
+
+def chain(handed_on, written, is_early=False):
+    recording = Recording(3)
+    recording.output(*handed_on, topic="priced")
+    recording.commit(3)
+    actions = [lambda: recording.output(*written), lambda: recording.commit(len(handed_on), topic="priced", group="billing")]
+    for action in actions[:: -1 if is_early else 1]:
+        action()
+    assessment = recording.assess("exactly-once", stage_anomalies=list(stages.anomalies(recording.evidence(), recording.logs, {})))
+    return [one.description for one in assessment.results if one.findings and one.of.name != "app-output-without-commit"]
+
+
+def test_an_anomaly_is_attributed_to_its_stage():
+    assert not chain([0, 1, 2], [0, 1, 2])
+    assert chain([0, 2], [0, 2]) == ["1 input lost by g"]
+    assert chain([0, 1, 2], [0, 2]) == ["1 input lost by billing"]
+    assert chain([0, 1, 1, 2], [0, 1, 1, 2]) == ["1 input with duplicated outputs by g"]
+    assert chain([0, 1, 2], [0, 1, 1, 2]) == ["1 input with duplicated outputs by billing"]
+    assert chain([0, 1, 2], [0, 1, 2], is_early=True) == ["3 inputs committed before the output was written by billing"]
+
+
+def test_no_stage_is_blamed_if_the_intermediate_records_name_no_input():
+    assert chain([8, 9], [0, 2]) == ["1 input lost"]
+
+
+def test_a_copied_transaction_marker_does_not_hide_a_loss():
+    recording = losing("proc.kill", "c101")
+    recording.batch("app-out", bytes(4), bytes(6))
+    assert violated(recording.assess("at-least-once")) == {"app-lost-input": 1}

@@ -1,0 +1,71 @@
+"""Takes the example programs, and copies with one mistake each, through their steps."""
+
+import json
+
+import apps
+import pytest
+from harness import ordeal, told, verdict
+
+IGNORING = (", on_delivery=delivered", "")
+IDEMPOTENT = '{"enable.idempotence": True}'
+DYING = ('print("the commit failed:", error, flush=True)', 'batch.clear(); consumer.close(); print("bye", flush=True); time.sleep(999)')
+
+
+def run(directory, code, *arguments, promise="at-least-once", **declared):
+    (directory / "plan.yaml").write_text(json.dumps({"app": {"promise": promise, "settle_s": 2} | declared}))
+    done = ordeal(directory, "run", "--plan", str(directory / "plan.yaml"), *arguments, timeout_s=800)
+    assert done.returncode == code, told(done)
+    return " ".join(done.stdout.split())
+
+
+def test_a_commit_after_a_rejected_write_is_found_with_its_step_and_its_cause(tmp_path):
+    command = apps.changed(tmp_path, "loop.py", IGNORING)
+    output = run(tmp_path, 1, "--app-expect", "1", command=command, steps=["Produce:permanent-error", "OffsetCommit:kill-before"])
+    assert "Cause: the broker rejected a write" in output and "add --app-steps Produce:permanent-error" in output
+    duplicating, losing = verdict(tmp_path)["app_steps"]
+    assert losing["violated"] and not duplicating["violated"] and "duplicated" in duplicating["outcome"]
+    assert losing["description"] in (tmp_path / "latest" / "report.html").read_text()
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("changes", "step", "promise", "shown"),
+    [
+        ([("    producer.flush()", "    producer.poll(0)")], "Produce:kill-before", "at-least-once", "before the output"),
+        ([(IDEMPOTENT, '{"acks": 1}')], "leader-failover", "at-least-once", "Cause: the producer writes with acks=1"),
+        ([(IDEMPOTENT, '{"acks": 0}')], "Produce:retriable-error", "at-least-once", "Cause: the producer writes with acks=0"),
+        ([(IDEMPOTENT, "{}")], "Produce:lost-response", "at-most-once", "repeated it without idempotence"),
+        ([(IDEMPOTENT, '{"retries": 5}'), IGNORING], "Produce:unavailable", "at-least-once", "a write with NOT_LEADER_OR_FOLLOWER"),
+        ([DYING], "OffsetCommit:permanent-error", "at-least-once", "was LeaveGroup"),
+    ],
+    ids=["no-flush", "acks-1", "acks-0", "no-idempotence", "few-retries", "dead-consumer"],
+)
+def test_a_mistake_fails_its_step(tmp_path, changes, step, promise, shown):
+    output = run(tmp_path, 1, "--app-steps", step, command=apps.changed(tmp_path, "loop.py", *changes), promise=promise, patience_s=30)
+    assert shown in output and f"add --app-steps {step}" in output
+
+
+@pytest.mark.long
+def test_a_plan_can_refuse_a_request_and_a_dead_consumer_is_named(tmp_path):
+    params = {"api": "OffsetCommit", "outcome": "OFFSET_METADATA_TOO_LARGE", "count": 1}
+    plan = {"steps": [{"do": "app.request", "on": "c102", "params": params, "hold": "1s", "required": True}], "time": "5s"}
+    command = apps.changed(tmp_path, "loop.py", DYING)
+    shown = apps.fails(tmp_path, command, "at-least-once", "app-instance-recovery", "Instance 2 is running", patience_s=20, **plan)
+    assert shown.endswith("bye")
+
+
+@pytest.mark.long
+def test_the_stage_that_loses_an_input_is_named(tmp_path):
+    refreshing = ('"earliest",', '"earliest", "allow.auto.create.topics": True, "topic.metadata.refresh.interval.ms": 1000,')
+    command = apps.changed(tmp_path, "loop.py", ("json.dumps(bill)", "message.value()"), refreshing)
+    stages = {"pricing": f"ORDEAL_OUTPUT_TOPIC=priced {command}", "billing": f"ORDEAL_INPUT_TOPIC=priced {command} --commit-first"}
+    assert "lost by billing" in run(tmp_path, 1, "--app-expect", "1", stages=stages, steps=["Produce:kill-before"], patience_s=15)
+    assert [row["name"] for row in verdict(tmp_path)["app_steps"] if row["violated"]] == ["billing:Produce:kill-before"]
+
+
+@pytest.mark.long
+@pytest.mark.timeout(900)
+@pytest.mark.parametrize(("file", "promise"), [("loop.py", "at-least-once"), ("transactional.py", "exactly-once")])
+def test_a_correct_program_passes_the_default_steps(tmp_path, file, promise):
+    run(tmp_path, 0, command=apps.python(file), promise=promise)
+    assert {"sigterm", "outage", "coordinator-loading"} <= {row["name"] for row in verdict(tmp_path)["app_steps"] if row["reached"]}
