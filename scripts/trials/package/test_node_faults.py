@@ -121,3 +121,9 @@ def test_the_proxy_preserves_the_address_of_a_client(broker):
     assert versions("127.0.0.6")["ApiKeys"]
     with pytest.raises(OrdealError):
         versions("127.0.0.5")
+
+
+@pytest.mark.parametrize("broker", [{"nodes": 1}], indirect=True)
+def test_a_dead_node_cannot_be_paused(broker):
+    with broker.kill(1), pytest.raises(OrdealError, match="not running"):
+        broker.pause(1)

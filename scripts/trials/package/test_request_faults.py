@@ -107,10 +107,11 @@ def test_refusals_keep_their_place_among_pipelined_responses_and_spare_other_top
 
 
 def test_a_write_without_acknowledgement_is_refused_by_a_reset(broker):
+    succeeded = broker.expect("Produce")
     with connect(broker) as connection, broker.fail("Produce", "MESSAGE_TOO_LARGE"), pytest.raises(Disconnected):
         produce(connection, "a", acks=0)
         connection.receive(WAIT_S)
-    assert end_of(broker, "a") == 0
+    assert end_of(broker, "a") == succeeded.fired == 0
 
 
 @pytest.mark.parametrize("applied", [False, True])
