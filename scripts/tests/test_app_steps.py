@@ -123,7 +123,8 @@ def chain(handed_on, written, is_early=False):
     actions = [lambda: recording.output(*written), lambda: recording.commit(len(handed_on), topic="priced", group="billing")]
     for action in actions[:: -1 if is_early else 1]:
         action()
-    assessment = recording.assess("exactly-once", stage_anomalies=list(stages.anomalies(recording.evidence(), recording.logs, {})))
+    stages.describe(evidence := recording.evidence(), recording.logs, {})
+    assessment = recording.assess("exactly-once", chain=evidence.chain, stage_anomalies=evidence.stage_anomalies)
     return [one.description for one in assessment.results if one.findings and one.of.name != "app-output-without-commit"]
 
 
@@ -137,7 +138,7 @@ def test_an_anomaly_is_attributed_to_its_stage():
 
 
 def test_no_stage_is_blamed_if_the_intermediate_records_name_no_input():
-    assert chain([8, 9], [0, 2]) == ["1 input lost"]
+    assert chain([8, 9], [0, 2]) == ["1 input lost", "2 inputs committed before the output was written"]
 
 
 def test_a_copied_transaction_marker_does_not_hide_a_loss():

@@ -117,11 +117,11 @@ def commits_and_first_outputs(evidence: Evidence) -> Iterator[tuple[Input, Commi
 
 
 def ahead(evidence: Evidence) -> Iterator[Finding]:
-    """Compares broker timestamps. An application with state can do this without loss. Each stage is compared with its own writes."""
+    """Compares broker timestamps. An application with state, or with stages that form no chain, can do this without loss."""
     for one, commit, first in commits_and_first_outputs(evidence):
         if found := evidence.in_stages.get((one.id, "ahead")):
             yield Finding(one, found.commit.time_ms, first.time_ms, first.destination, [first], found.commit, stage=found.group)
-        elif first.time_ms > commit.time_ms and not evidence.stages:
+        elif first.time_ms > commit.time_ms and not evidence.chain:
             yield Finding(one, commit.time_ms, first.time_ms, first.destination, [first], commit)
 
 

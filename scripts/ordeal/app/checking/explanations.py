@@ -59,7 +59,7 @@ class Explainer:
         have, least = evidence.count(finding.input, finding.destination), finding.input.expected[finding.destination][0]
         outputs = f"only {have} of its {least} outputs" if have else "no output"
         what = f"{self._input(finding.input)} has {outputs} in {evidence.destinations[finding.destination]}, but {self._commit(finding)}."
-        if not (finding.outputs or self.causes.of_loss_on_wire(finding)) and (signs := self.causes.signs_of_routing(finding)):
+        if not finding.outputs and (signs := self.causes.signs_of_routing(finding)):
             return Explanation(what, notes=signs, regardless_of_faults=True)
         aborted = [f"An output at {self._output(output)} was aborted." for output in finding.outputs[-1:]]
         periodic = [] if evidence.acks in ([0], [1]) and self.causes.of_loss_on_wire(finding) else self._periodic_commits

@@ -151,6 +151,7 @@ class Evidence:
     last_activities: list[LastActivity] = field(default_factory=list)  # of the instances that have not recovered
     acks: list[int] = field(default_factory=list)  # the values in the first Produce requests
     isolation_levels: list[int] = field(default_factory=list)  # those in the first Fetch requests
+    chain: list[str] = field(default_factory=list)  # the intermediate topics, if every input passes them in this order
     stage_anomalies: list[StageAnomaly] = field(default_factory=list)
 
     def expect(self, at: int, destination: int, bounds: Bounds) -> None:

@@ -2,7 +2,7 @@
 
 import itertools
 from collections import defaultdict
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Mapping
 
 from ordeal.app.declared import matching
 from ordeal.app.logs import OURS, VISIBLE, Logs
@@ -15,7 +15,7 @@ def intermediate_topics(logs: Logs, declared: Collection[str]) -> list[str]:
     return sorted(topic for topic in {commit.of[0] for commit in logs.commits} - {"t", *declared} if not OURS.match(topic))
 
 
-def anomalies(evidence: Evidence, logs: Logs, instances_by_host: Mapping[str, int]) -> Iterator[StageAnomaly]:
+def describe(evidence: Evidence, logs: Logs, instances_by_host: Mapping[str, int]) -> None:
     """It needs a chain: one group reads each topic, and the records of each name their inputs."""
     if not evidence.stages or len(evidence.destinations) > 1:
         return
@@ -25,7 +25,7 @@ def anomalies(evidence: Evidence, logs: Logs, instances_by_host: Mapping[str, in
     if not (chain := _chain(evidence, visits)) or len(group_of := dict(readers)) < len(readers):
         return
     rows = [Committed(Place(*c.of, c.offset), c.batch.time_ms, c.batch.producer, instances_by_host.get(c.owner, 0)) for c in commits]
-    offsets = Evidence([], [], [], rows)
+    evidence.chain, offsets = chain, Evidence([], [], [], rows)
     for one in evidence.visible_inputs:
         outputs = [(output.time_ms, output.place) for output in evidence.visible_outputs.get((0, one.id), ())]
         path = [[(one.time_ms, one.places[0])], *(visits[topic].get(one.id, []) for topic in chain), outputs]
@@ -33,7 +33,9 @@ def anomalies(evidence: Evidence, logs: Logs, instances_by_host: Mapping[str, in
             if read and (commit := offsets.first_beyond(read[0][1])):
                 is_ahead = written and commit.producer < 0 and commit.time_ms < min(written)[0] and evidence.comparable(min(written)[0])
                 found = {"lost": not written and evidence.lacking(one), "duplicated": len(written) > len(read), "ahead": is_ahead}
-                yield from (StageAnomaly(one.id, kind, group_of[commit.place.topic], commit) for kind in found if found[kind])
+                evidence.stage_anomalies += [
+                    StageAnomaly(one.id, kind, group_of[commit.place.topic], commit) for kind in found if found[kind]
+                ]
 
 
 def _visits(evidence: Evidence, logs: Logs) -> dict[str, dict[int, list[Visit]]]:

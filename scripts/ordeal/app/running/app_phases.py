@@ -328,7 +328,7 @@ class AppPhases:
         records = self.collector.records(final)
         evidence = self.collector.collect_final(final, records, held_up)
         evidence.states += States(self.app, evidence, records).check()
-        evidence.stage_anomalies = list(stages.anomalies(evidence, final, self.instances.by_client_host))
+        stages.describe(evidence, final, self.instances.by_client_host)
         evidence.proposed, evidence.repeating = self.warmup.proposed, self.warmup.repeating
         evidence.faults_from_ms, evidence.wall_to_monotonic_ns = self._faults_from_ms, self._wall_to_monotonic_ns
         app_evidence.describe(evidence, self.instances, final)

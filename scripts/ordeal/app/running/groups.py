@@ -34,7 +34,6 @@ class Groups:
         brokers = {node: (target.address(node), layout.CLIENT_PORT) for node in target.nodes()}
         self.cluster = Cluster(brokers, secured(dial, target.credentials), time_scale=1)
         self.names, self._instances = sorted(names), instances_by_host
-        self._protocols: dict[str, str] = {}
 
     def _call(self, node: int, api: str, request: Values) -> Values:
         try:
@@ -52,14 +51,11 @@ class Groups:
     def describe(self, name: str) -> Group | None:
         """Returns None if its coordinator is not available."""
         node = self.coordinator(name)
-        for protocol in [self._protocols[name]] if name in self._protocols else PROTOCOLS:
+        for protocol in PROTOCOLS:
             api, key = (f"{protocol}GroupDescribe", "GroupIds") if protocol else ("DescribeGroups", "Groups")
-            if api not in schema.apis() or first_error(response := self._call(node, api, {key: [name]})):
-                continue
-            [group] = response["Groups"]
-            if members := [self._member(row) for row in group["Members"]]:
-                self._protocols[name] = protocol
-            return Group(protocol, group["GroupState"] in ("Stable", "Empty"), members)
+            for group in self._call(node, api, {key: [name]}).get("Groups", ()) if api in schema.apis() else ():
+                if not group["ErrorCode"]:
+                    return Group(protocol, group["GroupState"] in ("Stable", "Empty"), list(map(self._member, group["Members"])))
         return None
 
     def _member(self, row: Values) -> Member:

@@ -68,12 +68,13 @@ class Recovery:
 
     def is_membership_decided(self, logs: Logs) -> bool:
         self.is_complete()
-        return not (self._absences or self._unknown) or self.is_absence_overdue(logs)
+        return not (self._absences or self._unknown) or self._is_absence_overdue(logs)
 
-    def is_overdue(self, logs: Logs) -> bool:
-        return _waited_s(self._calm_ns, logs) > self._app.patience_s and not logs.open_topics()
+    def has_failed(self, logs: Logs, waiting: Collection[Partition]) -> bool:
+        is_overdue = _waited_s(self._calm_ns, logs) > self._app.patience_s and not logs.open_topics()
+        return is_overdue or self._is_absence_overdue(logs) or self.is_stalled(logs, waiting)
 
-    def is_absence_overdue(self, logs: Logs) -> bool:
+    def _is_absence_overdue(self, logs: Logs) -> bool:
         return _waited_s(self._complete_ns, logs) > self._app.patience_s or self._are_silent({one.instance for one in self._absences}, logs)
 
     def is_stalled(self, logs: Logs, waiting: Collection[Partition]) -> bool:

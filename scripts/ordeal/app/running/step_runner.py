@@ -112,11 +112,7 @@ class StepRunner:
         while time.monotonic() < deadline:
             if all([progress.has_passed(), recovery.is_complete(), not self._down]):
                 return True
-            if (
-                recovery.is_overdue(progress.logs)
-                or recovery.is_absence_overdue(progress.logs)
-                or recovery.is_stalled(progress.logs, progress.waiting())
-            ):
+            if recovery.has_failed(progress.logs, progress.waiting()):
                 self._obstacle = f"{NOT_RECOVERED} {step.name}"
                 break
             self._faults.wait(POLL_S)
