@@ -116,6 +116,15 @@ def test_a_loss_belongs_to_the_step_in_which_it_was_committed():
     assert explanation(recording.assess("at-least-once", steps=runs)).endswith("--app-steps b")
 
 
+def test_a_loss_that_was_committed_just_before_a_fault_belongs_to_the_step_of_that_fault():
+    recording = Recording(3)
+    recording.commit(3)
+    recording.output(0, 2)
+    recording.fault("proc.kill", "c101", 50)
+    runs = [StepRun("a", "", "", 1, recording.now), StepRun("b", "", "", recording.now, recording.now + 100)]
+    assert explanation(recording.assess("at-least-once", steps=runs)).endswith("--app-steps b")
+
+
 def chain(handed_on, written, is_early=False):
     recording = Recording(3)
     recording.output(*handed_on, topic="priced")
@@ -125,6 +134,7 @@ def chain(handed_on, written, is_early=False):
         action()
     stages.describe(evidence := recording.evidence(), recording.logs, {})
     assessment = recording.assess("exactly-once", chain=evidence.chain, stage_anomalies=evidence.stage_anomalies)
+    assert all(assessment.episodes(one) for one in assessment.results if one.findings)
     return [one.description for one in assessment.results if one.findings and one.of.name != "app-output-without-commit"]
 
 

@@ -35,7 +35,7 @@ def test_a_commit_after_a_rejected_write_is_found_with_its_step_and_its_cause(tm
         ([(IDEMPOTENT, '{"acks": 1}')], "leader-failover", "at-least-once", "Cause: the producer writes with acks=1"),
         ([(IDEMPOTENT, '{"acks": 0}')], "Produce:retriable-error", "at-least-once", "Cause: the producer writes with acks=0"),
         ([(IDEMPOTENT, "{}")], "Produce:lost-response", "at-most-once", "repeated it without idempotence"),
-        ([(IDEMPOTENT, '{"retries": 5}'), IGNORING], "Produce:unavailable", "at-least-once", "a write with NOT_LEADER_OR_FOLLOWER"),
+        ([(IDEMPOTENT, '{"retries": 5}'), IGNORING], "Produce:unavailable", "at-least-once", "a write with NOT_ENOUGH_REPLICAS"),
         ([DYING], "OffsetCommit:permanent-error", "at-least-once", "was LeaveGroup"),
     ],
     ids=["no-flush", "acks-1", "acks-0", "no-idempotence", "few-retries", "dead-consumer"],

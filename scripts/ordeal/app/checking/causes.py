@@ -220,7 +220,7 @@ class Causes:
         """Returns the disruptions between the write of a lost input and the time by which its output was due."""
         if not finding.commit:
             return self._during(finding.input.time_ms, finding.input.time_ms + self.evidence.settle_s * 1000)
-        times = self._commit_times[finding.commit.place[:2]]
+        times = self._commit_times.get(finding.commit.place[:2], [])  # those of later stages are not stored
         following = times[bisect.bisect_right(times, finding.commit.time_ms) :][:1]
         found = self._during(finding.input.time_ms, max([finding.commit.time_ms + SLACK_MS, *following]))
         # A producer buffers its outputs for as long as a network fault lasts.

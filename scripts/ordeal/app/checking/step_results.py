@@ -3,13 +3,12 @@
 import bisect
 from collections.abc import Mapping
 
+from ordeal.app.checking.causes import SLACK_MS
 from ordeal.app.checking.checks import Finding
 from ordeal.app.checking.disruptions import Disruptions, Row
-from ordeal.app.checking.properties import OF_RECOVERY, Property
+from ordeal.app.checking.properties import LOST, OF_RECOVERY, Property
 from ordeal.app.recorded.evidence import Evidence, StepRun
 from ordeal.terminal import count
-
-IN_FLIGHT_MS = 200  # an input or a commit may precede the step that affects its output
 
 
 class StepResults:
@@ -20,8 +19,12 @@ class StepResults:
     def step_of(self, of: Property, finding: Finding) -> StepRun | None:
         if of in OF_RECOVERY:
             return next(reversed(self._begun), None)
-        is_dated_early = finding.to_ms == finding.input.time_ms
-        at = bisect.bisect(self._begun, finding.to_ms + IN_FLIGHT_MS * is_dated_early, key=lambda run: run.from_ms)
+        in_ns = self._evidence.monotonic_ns
+        at_ns = in_ns(finding.to_ms)
+        if of is LOST or finding.to_ms == finding.input.time_ms:  # the input or its commit may precede the fault that affects its output
+            faults = self._disruptions.overlapping(in_ns(finding.input.time_ms), in_ns(finding.to_ms + SLACK_MS))
+            at_ns = max(at_ns, min((one.from_ns for one in faults), default=0))
+        at = bisect.bisect(self._begun, at_ns, key=lambda run: in_ns(run.from_ms))
         return self._begun[at - 1] if at else None
 
     def rows(self, findings: Mapping[Property, list[Finding]], violated: list[Property]) -> list[Row]:

@@ -22,7 +22,7 @@ OF_REQUESTS = {
     "kill-after": "the instance is killed before it gets the response to {request}",
     "delay": "{request} is delayed until the instance has lost its partitions",
     "pause-before": "the instance is paused, and loses its partitions, before {request} reaches the broker",
-    "unavailable": f"{{request}} fails with {{retriable}} for {OUTAGE_S} s",
+    "unavailable": f"{{request}} fails with a retriable error for {OUTAGE_S} s",
 }
 OF_INSTANCES = {
     "kill": "an instance is killed while it processes records",

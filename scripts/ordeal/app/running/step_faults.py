@@ -92,6 +92,8 @@ class StepFaults:
         reply = action == "lost" or moment == "after" or (action == "delay" and steps.APIS[step.api].failures == steps.OF_READS)
         if reply and step.api == "Produce" and self._wire.acks == [0]:
             raise NotReached("with acks=0, there is no response")
+        if action == "unavailable" and self._wire.acks == [-1]:
+            outcome = "NOT_ENOUGH_REPLICAS"  # librdkafka does not count its retries after a change of leader
         params = {"api": step.api, "outcome": outcome, "reply": reply, "topic": step.subject, "count": int(step.failure in steps.ERRORS)}
         given = {key: value for key, value in params.items() if value} | {"timeout": f"{COMMAND_S}s"}
         # The fault of the request ends first, so that it cannot affect the next incarnation.
