@@ -2,6 +2,7 @@
 
 import apps
 import pytest
+from harness import ordeal, told, verdict
 
 pytestmark = pytest.mark.long
 KAFKA = ("--target", "kafka")
@@ -14,3 +15,12 @@ def test_transactions_are_exactly_once_on_kafka(tmp_path):
 def test_committing_first_loses_on_kafka(tmp_path):
     command = apps.python("loop.py", "--commit-first")
     apps.fails(tmp_path, command, "at-least-once", "app-lost-input", "owned the partition", *KAFKA, settle_s=2)
+
+
+def test_the_steps_find_only_the_mistake_on_kafka(tmp_path):
+    command = apps.changed(tmp_path, "loop.py", (", on_delivery=delivered", ""))
+    done = ordeal(tmp_path, "run", *KAFKA, "--app", command, "--promise", "at-least-once", timeout_s=900)
+    assert done.returncode == 1, told(done)
+    steps = verdict(tmp_path)["app_steps"]
+    assert [row["name"] for row in steps if row["violated"]] == ["Produce:permanent-error"], told(done)
+    assert {"leader-failover", "coordinator-loading", "outage"} <= {row["name"] for row in steps if row["reached"]}, steps

@@ -236,6 +236,7 @@ class Assessment:
             then = self.disruptions.during(from_ns, to_ns)  # a duplicate or a total may be written much later
         done = "; ".join(f"{one.description} at {self.disruptions.moment(one.from_ns)}" for one in then)
         around = [f"Faults at that time: {done}." if then else "No fault was active at that time."] if with_faults else []
+        around = [] if first.absence else around  # it is not known when the instance left
         step, again = self.steps.step_of(part.of, first) if with_faults else None, []
         if step:
             around.insert(0, f"Step {step.name}: {step.description}.")

@@ -49,6 +49,7 @@ NOT_STARTED = (126, 127)  # the shell's codes for a command that it cannot run o
 EXITS_MAX = 3  # exits of one instance before the first output or commit
 POLL_EVERY_S, PAUSE_MAX_S = 0.5, 5
 MARKERS_S = 2  # how long inputs continue after the cluster has recovered, at least
+JOIN_S = 10  # for an instance that starts later than the others; a standby never joins
 LOG_LINES = 200  # that are searched for the cause of a failed start
 
 
@@ -226,9 +227,9 @@ class AppPhases:
         """A user's cluster sees all instances at the address of a relay, so it cannot show which of them are members."""
         if not self._target.controlled:
             return
-        groups = Groups(
-            self._target, self.processes.dialer().dial, self.instances.by_client_host, self.logs.joined | {self.app.group} - {""}
-        )
+        names, everyone = (self.logs.joined | {self.app.group}) - {""}, set(range(1, self.app.instances + 1))
+        groups = Groups(self._target, self.processes.dialer().dial, self.instances.by_client_host, names)
+        self.monitor.wait_for(lambda: not self.logs.joined or groups.instances() >= everyone, JOIN_S, "warm-up", "waiting for all members")
         self._recovery = Recovery(self.instances, groups, self.wire, has_exited=bool(self.exits))
         if self.wire:
             self.wire.end_warmup(groups.topic_names())

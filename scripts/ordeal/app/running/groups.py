@@ -58,6 +58,9 @@ class Groups:
                     return Group(protocol, group["GroupState"] in ("Stable", "Empty"), list(map(self._member, group["Members"])))
         return None
 
+    def instances(self) -> set[int]:
+        return {member.instance for group in map(self.describe, self.names) if group for member in group.members}
+
     def _member(self, row: Values) -> Member:
         is_static = bool(row.get("GroupInstanceId") or row.get("InstanceId"))
         return Member(row["MemberId"], self._instances.get(row["ClientHost"].rpartition("/")[2], 0), is_static)
