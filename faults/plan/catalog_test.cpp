@@ -8,6 +8,7 @@ namespace ordeal::plan {
 TEST_CASE("every fault is found by its name, and what is printed of its parameters is read again") {
   const Params odd{.listeners = {ListenerClass::control},
                    .by = 2s,
+                   .op = "write",
                    .path = "log",
                    .count = 3,
                    .byte = -4,

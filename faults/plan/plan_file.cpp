@@ -86,11 +86,12 @@ Result<PlanFile> parse_plan_file(std::string_view bytes, const std::string& orig
   file.rounds = read_names(reader, root, "rounds", "crash");
   if (!file.rounds.empty() && file.situations.empty())
     reader.complain(root["rounds"], "rounds", "they need `situations`, such as [replication]");
-  file.needs_default_faults = !names_faults(file.plan) && file.situations.empty() && file.plan.min_faults > 0;
   if (root["workload"].IsDefined()) file.plan.workload = read_workload(reader, root["workload"]);
   if (root["cluster"].IsDefined()) file.plan.cluster = read_cluster(reader, root["cluster"]);
   if (root["app"].IsDefined()) file.app = reader.passthrough(root["app"], "app", Reader::Scalars::as_written);
   file.app_values = spelled_values(file.app);
+  const bool has_faults = names_faults(file.plan) || !file.situations.empty() || file.app.contains("steps");
+  file.needs_default_faults = !has_faults && file.plan.min_faults > 0;
   check_agreement(reader, root, file.plan);
   if (const auto& error = reader.error()) return fail(*error);
   return file;

@@ -50,6 +50,7 @@ REQUEST = "{command: a}\nsteps: [{do: app.request, on: app, hold: 1s, params: {%
         ("{command: a}", "--app-steps sigterm,", "no step ''"),
         ("{command: a}", "--app-steps sigterm --security ssl", "--security ssl"),
         ("{command: a, steps: [kill]}\nsteps: []", "", "a plan that has `steps`"),
+        ("{command: a, steps: []}", "", "app.steps: the list is empty"),
         ("{command: a, stages: {x: b}}", "", "can have neither"),
         ("{stages: {x: {instances: 1}}}", "", "app.stages.x: a stage needs"),
         ("{stages: {'x:y': b}}", "", "a name must"),

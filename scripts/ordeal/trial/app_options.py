@@ -19,7 +19,9 @@ def apply(spec: Spec, arguments: argparse.Namespace, plan: plans.Plan) -> None:
         _check_requests(spec, plan)
     if not spec.app:
         return
-    written = plans.read(PLAN) if arguments.plan is None else plan.without_default_faults
+    if _has_only_app_steps(plan) and not spec.app["steps"]:
+        raise usage(f"{plan.places['app.steps']}: app.steps: the list is empty", steps.HELP)
+    written = plans.read(PLAN) if arguments.plan is None else plan if _has_only_app_steps(plan) else plan.without_default_faults
     if not spec.app["steps"] and not (written and spec.target in DEFAULT_FOR and not spec.max_unavailable_s):
         return
     obstacle = _obstacle_of_steps(spec) if written else "a plan that has `steps`, `random` or `min_faults: 0`"
@@ -30,6 +32,10 @@ def apply(spec: Spec, arguments: argparse.Namespace, plan: plans.Plan) -> None:
         spec.plan_name, spec.plan_text, spec.faults = written.name, written.text, list(steps.VERBS)
         spec.repeats_app_steps = arguments.time is not None or written.time_s is not None
         spec.time_s = spec.time_s if spec.repeats_app_steps else 2 * steps.TIME_S
+
+
+def _has_only_app_steps(plan: plans.Plan) -> bool:
+    return bool("steps" in plan.fields.get("app", {}) and plan.fields.get("min_faults") and not scenarios.faults_in(plan.fields))
 
 
 def _obstacle_of_steps(spec: Spec) -> str:
