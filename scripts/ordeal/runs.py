@@ -14,8 +14,9 @@ from ordeal import confinement, paths
 from ordeal.errors import HARNESS, UNKNOWN, USAGE, OrdealError
 
 FREE_AT_LEAST = 300 * 2**20  # below this a trial would fill the disk before it said anything
+REMOTE_DATA = "remote-data"  # the tiered storage of all brokers
 # What a trial or a simulated run writes into its directory. trial.json identifies the run, so it is deleted last.
-RESULTS = ("history", "nodes", "clients", "app", "plan.yaml", "resolved-plan.json", "scenario.yaml", "topology.json", "faults.jsonl",
+RESULTS = ("history", "nodes", REMOTE_DATA, "clients", "app", "plan.yaml", "resolved-plan.json", "scenario.yaml", "topology.json", "faults.jsonl",
            "messages.jsonl", "nemesis.log", "door.log", "situations.jsonl", "fetches.jsonl", "probes.log", "live.jsonl", "live.log",
            "verdict.json", "aggregates.json", "report.html", "junit.xml", "summary.md", "trial.json")
 
@@ -125,7 +126,7 @@ def check_space(folder: Path, wanted: int) -> None:
 
 
 def drop_node_data(folder: Path) -> None:
-    for data in sorted([*folder.glob("nodes/*/data"), *folder.glob("nodes/*/data2")]):
+    for data in sorted([*folder.glob("nodes/*/data"), *folder.glob("nodes/*/data2"), folder / REMOTE_DATA]):
         if data.resolve().is_relative_to(folder.resolve()):  # A Python target may have linked a node to a directory of the user.
             shutil.rmtree(data, ignore_errors=True)
 

@@ -10,7 +10,7 @@ import pytest
 
 from ordeal.campaign import availability
 from ordeal.compare import bisection, document, sequential, sides
-from ordeal.compare.comparison import Comparison, Outcome
+from ordeal.compare.comparison import Comparison, Outcome, why_excluded
 from ordeal.errors import OrdealError
 from ordeal.reports import compare as reports
 from ordeal.targets.kafka import kafka_files, kafka_releases
@@ -178,3 +178,11 @@ def test_the_headline_names_allowed_losses_and_too_few_trials(allowed_a, allowed
     side = SimpleNamespace(title="", command="")
     found = document.describe(compare(always(allowed=frozenset(allowed_a)), always(allowed=frozenset(allowed_b)), trials), side, side)
     assert (reports.headline(found), found["result"], found["exit"]) == (headline, "same", 0)
+
+
+@pytest.mark.parametrize(
+    ("checked", "reached", "why"), [((), ["late-write"], ""), (["duplicate"], ["other"], "B did not reach the situation late-write")]
+)
+def test_a_violation_in_a_situation_is_compared_with_that_situation(checked, reached, why):
+    faulty = Outcome(1, frozenset(["duplicate"]), failed_situations=frozenset(["late-write"]))
+    assert why_excluded((faulty, Outcome(1, checked=frozenset(checked), reached_situations=frozenset(reached)))) == why

@@ -6,16 +6,18 @@ import random
 import pytest
 from test_cli import ordeal
 
+from ordeal.errors import OrdealError
 from ordeal.hunt import evidence, reductions, schedules, symptoms
 from ordeal.hunt.case import Case
 from ordeal.reports import hunt as pages
 from ordeal.situations import catalog, composed, faults
 from ordeal.situations.outcomes import Journal, Violation
+from ordeal.trial import options
 
 
 @pytest.mark.parametrize(("brokers", "absent_max"), [(3, 1), (3, 2), (5, 1)])
 def test_generated_rounds_are_valid_use_every_step_and_leave_a_quorum(brokers, absent_max):
-    used, most = {composed.MOVE_LOGS}, 0
+    used, most = {composed.MOVE_LOGS, composed.RAISE_FEATURE, composed.WIPE}, 0
     for seed in range(300):
         absent = 0
         for step in composed.parse(schedules.compose(random.Random(seed), brokers, schedules.FAULT_WEIGHTS, absent_max), brokers):
@@ -36,12 +38,28 @@ def test_generated_rounds_are_valid_use_every_step_and_leave_a_quorum(brokers, a
         ("situations: [all]\nrounds: ['kill n1, kill n1']", "is already in effect"),
         ("situations: [all]\nrounds: ['idle,']", "'' is not a step"),
         ("situations: [all]\nrounds: [slow-links]\ncluster: {nodes: 2}", "needs three brokers"),
+        ("situations: [replication]\nloss: any\nrounds: [wipe n1]", "wipe needs Apache Kafka"),
+        ("situations: [replication]\nloss: any\nrounds: ['wipe n1, end wipe n1, wipe n2']", "no other wipe or kill"),
     ],
 )
 def test_a_bad_round_is_rejected_with_its_place(tmp_path, plan, message):
     (tmp_path / "p.yaml").write_text(plan)
     done = ordeal("run", "--plan", str(tmp_path / "p.yaml"), runs=tmp_path)
     assert done.returncode == 64 and "p.yaml:" in done.stderr and message in done.stderr, done.stderr
+
+
+@pytest.mark.parametrize("plan", ["situations: [replication]", "situations: [all]\nloss: any"])
+def test_no_disk_is_wiped_without_permission_or_beside_episodes(tmp_path, plan):
+    (tmp_path / "p.yaml").write_text(f"{plan}\nrounds: [wipe n1]")
+    with pytest.raises(OrdealError, match="wipe needs `loss: any`"):
+        options.of_command(f"ordeal run --target kafka --plan {tmp_path / 'p.yaml'}")
+
+
+@pytest.mark.parametrize("brokers", [3, 5])
+def test_a_generated_disk_loss_wipes_one_broker(brokers):
+    for seed in range(100):
+        steps = composed.parse(schedules.compose_disk_loss(random.Random(seed), brokers), brokers)
+        assert [step.ends for step in steps if step.verb == composed.WIPE] == [False, True]
 
 
 def test_a_round_does_not_run_without_its_faults():

@@ -139,3 +139,9 @@ def test_a_rejected_broker_setting_has_its_position(resolve, tmp_path):
 def test_a_file_that_is_not_a_plan_is_rejected(path, message):
     with pytest.raises(OrdealError, match=message):
         plans.read(path)
+
+
+def test_every_client_host_of_the_log_workload_has_a_producer(resolve):
+    assert resolve("workload: {name: log, producers: 1}").clients == 1
+    with pytest.raises(OrdealError, match="each of the 2 client hosts needs a producer"):
+        resolve("workload: {name: log, producers: 1, clients: 2}")

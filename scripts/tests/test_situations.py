@@ -1,6 +1,8 @@
 """Which trials have situations, how their outcomes enter the verdict, and the model of a replicated partition."""
 
+import threading
 import time
+from types import SimpleNamespace
 
 import pytest
 
@@ -9,8 +11,9 @@ from ordeal.errors import HARNESS, USAGE, OrdealError
 from ordeal.situations import catalog, rounds, settings
 from ordeal.situations.clients.logs import ended_by_repeated_marker
 from ordeal.situations.cluster import Partition, Roles
-from ordeal.situations.outcomes import FILE, Journal, Violation, lost_by_skipped_epoch
+from ordeal.situations.outcomes import FILE, Journal, Violation, lost_by_skipped_epoch, served_without_producers
 from ordeal.situations.replication.model import PartitionModel
+from ordeal.situations.replication.walk import Subject, Walk
 from ordeal.situations.replication.wire import WireModel
 from ordeal.trial import availability, known_defects, options, situation_verdict
 
@@ -197,6 +200,34 @@ def test_a_skipped_epoch_explains_only_its_uncommitted_tail(tmp_path, violated, 
     line = "[Broker id=1] Leader t-9 starts at leader epoch 2 from offset 10, high watermark 7, Previous leader Some(1) and epoch was 0."
     (tmp_path / "nodes" / "1" / "broker.log").write_text(line)
     assert [offset for offset in range(20) if lost_by_skipped_epoch(tmp_path, Violation(violated, text.format(offset)))] == explained
+
+
+@pytest.mark.parametrize(
+    ("violated", "at", "node", "following", "is_known"),
+    [
+        ("duplicate", "t/1", 1, "Deleted producer state snapshot", True),
+        ("lost-write", "t/1", 1, "Deleted producer state snapshot", False),
+        ("duplicate", "t/10", 1, "Deleted producer state snapshot", False),
+        ("duplicate", "t/1", 2, "Deleted producer state snapshot", False),
+        ("duplicate", "t/1", 1, "Loading producer state from snapshot file", False),
+    ],
+)
+def test_a_deleted_remote_snapshot_explains_only_the_producers_of_its_replica(tmp_path, violated, at, node, following, is_known):
+    (tmp_path / "nodes" / "1").mkdir(parents=True)
+    lines = f"[ProducerStateManager partition=t-1] Reloading the producer state snapshots\n{following} data/t-1/7.snapshot"
+    (tmp_path / "nodes" / "1" / "broker.log").write_text(lines)
+    steps = ["initialize a producer: accepted by n1", f"write a: accepted by n{node}"]
+    assert served_without_producers(tmp_path, Violation(violated, f"{at} has duplicates of a"), steps) == is_known
+
+
+def test_a_partition_is_checked_further_until_its_log_is_affected(tmp_path):
+    walk = SimpleNamespace(_lock=threading.Lock(), _journal=Journal(tmp_path, {}, ()), _topic="t")
+    subject = Subject(model := PartitionModel(Partition("t", 0), print), WireModel(model, False), 0, False, False)
+    for violated in ("unfenced-fetch", "unfenced-fetch", "end-offset-regression", "lost-write", "duplicate"):
+        with Walk.checking(walk, subject):
+            raise Violation(violated, "text")
+    recorded = [event["property"] for event in situation_verdict.read_events(tmp_path / FILE)[1:]]
+    assert recorded == ["unfenced-fetch", "end-offset-regression", "lost-write"]
 
 
 def test_incomplete_evidence_never_passes(tmp_path):

@@ -72,7 +72,7 @@ def _trials(arguments: argparse.Namespace, common: Spec, typed: list[str], first
     time_s = common.time_s if arguments.time else schedules.TIME_S
     generator = schedules.Schedules(common, options.without(typed, "--time"), time_s, campaign.directory, campaign.terminal)
     campaign.terminal.line(f"ordeal hunt · generated schedules · seeds from {first}")
-    return lambda number, exhausted: generator.generate(first + number, not number, exhausted).spec(campaign.directory, first + number)
+    return lambda number, exhausted: generator.generate(first + number, number, exhausted).spec(campaign.directory, first + number)
 
 
 def _conclude(hunt: Hunt, campaign: runner.Runner, unmet: str) -> Row:

@@ -26,6 +26,8 @@ class Outcome:
     impacts: tuple[Impact, ...] = ()
     allowed: frozenset[str] = frozenset()  # anomalies that the configuration allows
     directory: str = ""
+    reached_situations: frozenset[str] = frozenset()
+    failed_situations: frozenset[str] = frozenset()
 
     def shows(self, name: str) -> bool:
         return bool(self.violated) if name == ANY else name in self.violated
@@ -51,7 +53,11 @@ def why_excluded(pair: Pair) -> str:
     for label, one, other in zip("AB", pair, reversed(pair), strict=True):
         if one.excluded:
             return f"{label}: {one.excluded}"
-        if other.violated and not one.violated and not other.violated & one.checked:
+        if one.violated or not other.violated or other.failed_situations & one.reached_situations:
+            continue
+        if other.failed_situations:
+            return f"{label} did not reach the situation {min(other.failed_situations)}"
+        if not other.violated & one.checked:
             return f"{label} does not guarantee or did not check {min(other.violated)}"
     return ""
 

@@ -34,7 +34,8 @@ class Series:
             return Outcome(seed, excluded=row["error"], undecided=True, directory=row["folder"])
         violated, checked, allowed = (frozenset(row[key]) for key in ("violated", "checked", "allowed"))
         impacts = tuple(availability.Impact(**one) for one in row["impacts"])
-        return Outcome(seed, violated, checked, row["excluded"], row["undecided"], impacts, allowed, row["folder"])
+        reached, failed = (frozenset(row.get(key, ())) for key in ("reached_situations", "failed_situations"))
+        return Outcome(seed, violated, checked, row["excluded"], row["undecided"], impacts, allowed, row["folder"], reached, failed)
 
 
 def _measure(properties: list[str], trial: Trial) -> Row:
@@ -58,6 +59,9 @@ def _measure(properties: list[str], trial: Trial) -> Row:
     excluded = next(filter(None, (*(() if violated else unknown), *unreached, *unchecked)), "")
     impacts = availability.impacts(aggregates, None if spec.script else trial.phases["drain"])
     names = {"violated": sorted(violated), "checked": sorted(checked), "allowed": sorted(allowed)}
+    shown = (one for one in found["violations"] if one["status"] == "violated" and one["property"] in violated)
+    names["failed_situations"] = sorted({one["situation"] for one in shown if "situation" in one})
+    names["reached_situations"] = [row["name"] for row in found.get("situations", ()) if row["reached"] and not row["violations"]]
     return names | {"excluded": excluded, "undecided": bool(unknown) and not violated, "impacts": list(map(dataclasses.asdict, impacts))}
 
 

@@ -33,6 +33,7 @@ def guesses(whole: Case, symptom: Row, events: list[Row]) -> Iterator[Case]:
             time_s = SHORTEST_S + REPETITIONS * max(AFTER_FAULTS_S, (symptom["t"] - chosen[0]["t"]) / 1e9)
             yield narrow.with_value("rounds", list(dict.fromkeys(event["name"] for event in chosen))).lasting(min(time_s, time_of(whole)))
         whole = whole.with_value("rounds", [event["name"] for event in begun])
+        yield whole.with_value("situations", narrow.get("situations"))
     elif situation:
         yield narrow
     yield whole

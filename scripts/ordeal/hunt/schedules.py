@@ -3,22 +3,29 @@
 import contextlib
 import copy
 import random
+import shutil
 from collections.abc import Collection, Mapping
 from pathlib import Path
 
 from ordeal import targets
+from ordeal.campaign.documents import Row
 from ordeal.config.spec import Spec
 from ordeal.hunt.case import Case
 from ordeal.situations import catalog, composed, faults, rounds
 from ordeal.situations.composed import Step
-from ordeal.targets.kafka import KafkaBroker
+from ordeal.situations.settings import TIERED_STORAGE
+from ordeal.targets.kafka import KafkaBroker, tiered_storage
 from ordeal.targets.kafka.kafka_releases import KRAFT
 from ordeal.terminal import Terminal
+from ordeal.trial import options
 from ordeal.trial.situation_phases import supported_faults
 
 TIME_S, ROUNDS, COMPOSED_SHARE = 180, 60, 0.75
 WORKLOAD = {"name": "log", "rate": 50, "producers": 2, "consumers": 1}  # it leaves the CPUs to the situations
+JAVA_CLIENTS = ("3.4.1", "3.9.1", "")  # the last is the newest
+OF_CLIENTS = ("--client", "--client-version", "--librdkafka", "--workload", "--group-protocol", "--compression")
 FAVORED_AREAS = ("transactions", "offsets", "membership", "share-groups")
+AREAS_OF_LOGS = ("readers", "idempotence", "cleanup", "transactions", "share-groups")
 FAULT_WEIGHTS = {
     "hold-records": 5,
     "hold-fetches": 8,
@@ -50,7 +57,7 @@ class Schedules:
         self._arguments, self._time_s, self._brokers = arguments, time_s, spec.nodes
         with contextlib.closing(targets.find(spec.target)(copy.deepcopy(spec))) as target:
             target.make_ready(terminal)
-            verbs = supported_faults(target, directory)
+            verbs = supported_faults(target, directory, wipes=True)
         self._named = sorted(map(catalog.name_of, rounds.available(spec.nodes, verbs)))
         self._faults = {verb: weight for verb, weight in FAULT_WEIGHTS.items() if faults.MESSAGE in verbs or verb in composed.OF_BROKERS}
         kafka = target if isinstance(target, KafkaBroker) else None
@@ -58,27 +65,77 @@ class Schedules:
         self._settings = [key for key in SETTINGS if key in known and key not in spec.settings]
         self._may_add_controller = bool(kafka and kafka.mode == KRAFT and "metadata_nodes" not in spec.target_options)
         self._has_metadata_nodes = bool(target.metadata_nodes())
-        self._may_move_logs = bool(kafka and kafka.oldest.release.since("3.8" if kafka.mode == KRAFT else "2.0"))
+        may_wipe = {faults.AMNESIA, faults.MESSAGE} <= set(verbs) and (self._may_add_controller or self._has_metadata_nodes)
+        self._themes = ["", *(_themes(kafka, may_wipe) if kafka and spec.nodes > 2 else ())]
+        self._clients = _clients(spec, kafka) if options.without(arguments, *OF_CLIENTS) == arguments else [{}]
 
-    def generate(self, seed: int, is_first: bool, exhausted: Collection[str]) -> Case:
-        """The first trial has every situation. Those that have shown a finding are `exhausted`, and run less often."""
-        chance = random.Random(seed)
-        areas = [area for area in catalog.AREAS if is_first or chance.random() < (0.5 if area in FAVORED_AREAS else 0.25)]
-        names = [name for area in areas if area != "replication" for name in catalog.AREAS[area]]
-        names = ["all"] if is_first else [name for name in names if name not in exhausted or chance.random() < 0.2]
-        are_defaults_needed = "probes" in areas
-        varied = {key: chance.choice(SETTINGS[key]) for key in self._settings if not are_defaults_needed and chance.random() < 0.3}
-        controller = ["--metadata-nodes", "1"] * (self._may_add_controller and (is_first or chance.random() < 0.7))
+    def generate(self, seed: int, number: int, exhausted: Collection[str]) -> Case:
+        """Trial 0 has every situation. Those that have shown a finding are `exhausted`, and run less often."""
+        chance, theme = random.Random(seed), self._themes[number % len(self._themes)]
+        wants_controller = not number or theme == composed.WIPE or chance.random() < 0.7
+        controller = ["--metadata-nodes", "1"] * (self._may_add_controller and wants_controller)
         absent_max = 2 if controller or self._has_metadata_nodes else 1  # the quorum must remain available
-        first_step = f"{composed.MOVE_LOGS}, " * (self._may_move_logs and not is_first and chance.random() < 0.3)
-        schedule = [
-            first_step + compose(chance, self._brokers, self._faults, absent_max)
-            if self._brokers > 2 and chance.random() < COMPOSED_SHARE
-            else chance.choice(self._named)
-            for _ in range(ROUNDS)
-        ]
-        document = {"cluster": {"config": varied}, "workload": WORKLOAD, "situations": names or ["replication"], "rounds": schedule}
+        names = _situations(chance, theme, exhausted) if number else ["all"]
+        are_defaults_needed = not catalog.select(names).keys().isdisjoint(catalog.AREAS["probes"])
+        varied = {key: chance.choice(SETTINGS[key]) for key in self._settings if not are_defaults_needed and chance.random() < 0.3}
+        document = {
+            "cluster": {"config": varied | ({theme: "true"} if theme == TIERED_STORAGE else {})},
+            "workload": WORKLOAD | (chance.choice(self._clients) if number else {}),
+            "situations": names,
+            "rounds": [self._round(chance, theme, absent_max) for _ in range(ROUNDS)],
+            **({"loss": "any"} if theme == composed.WIPE else {}),
+        }
         return Case([*self._arguments, *controller], document).lasting(self._time_s)
+
+    def _round(self, chance: random.Random, theme: str, absent_max: int) -> str:
+        if theme == composed.WIPE:
+            return compose_disk_loss(chance, self._brokers)
+        if self._brokers > 2 and chance.random() < COMPOSED_SHARE:
+            return f"{theme}, " * (theme in composed.VERBS) + compose(chance, self._brokers, self._faults, absent_max)
+        return chance.choice(self._named)
+
+
+def _themes(kafka: KafkaBroker, may_wipe: bool) -> list[str]:
+    """Returns the steps and settings that need a cluster of their own. Trials take turns, so that a short hunt has them all."""
+    release, is_kraft = kafka.oldest.release, kafka.mode == KRAFT
+    is_possible = {
+        composed.WIPE: may_wipe,
+        TIERED_STORAGE: is_kraft and release.since(tiered_storage.SINCE) and _may_add_jars(kafka.spec),
+        composed.RAISE_FEATURE: release.since("4.0"),
+        composed.MOVE_LOGS: release.since("3.8" if is_kraft else "2.0"),
+    }
+    return [theme for theme in is_possible if is_possible[theme]]
+
+
+def _may_add_jars(spec: Spec) -> bool:
+    """A user who gives a distribution may have no network."""
+    return "kafka_home" not in spec.target_options and spec.security == "plaintext" and bool(shutil.which("mvn"))
+
+
+def _clients(spec: Spec, kafka: KafkaBroker | None) -> list[Row]:
+    has_java = kafka and kafka.oldest.release.since("2.1") and _may_add_jars(spec) and shutil.which("javac")
+    return [{}, *({"client": "java", "client_version": version} for version in JAVA_CLIENTS if has_java)]
+
+
+def _situations(chance: random.Random, theme: str, exhausted: Collection[str]) -> list[str]:
+    areas = [area for area in catalog.AREAS if area != "replication" and not (theme and area == "probes")]
+    favored = AREAS_OF_LOGS if theme == TIERED_STORAGE else FAVORED_AREAS
+    areas = [area for area in areas if theme != composed.WIPE and chance.random() < (0.5 if area in favored else 0.25)]
+    return [name for area in areas for name in catalog.AREAS[area] if name not in exhausted or chance.random() < 0.2] or ["replication"]
+
+
+def compose_disk_loss(chance: random.Random, brokers: int) -> str:
+    """Brokers leave the ISRs and some begin to rejoin. One then restarts without its data, while messages are late."""
+    victim, *others = nodes = chance.sample(range(1, brokers + 1), brokers)
+    fences = [Step("fence", (node,)) for node in chance.sample(nodes, 2) if chance.random() < 0.8]
+    active = [*(Step("hold-isr-changes", (node,)) for node in nodes if chance.random() < 0.5), *fences]
+    ended = [step for step in fences if step.nodes == (victim,) or chance.random() < 0.2]
+    late = [Step("hold-records", (node, victim)) for node in others if chance.random() < 0.6]
+    wipe = Step(composed.WIPE, (victim,))
+    steps = [*active, *(step._replace(ends=True) for step in ended), Step("idle"), *late, wipe, wipe._replace(ends=True), Step("idle")]
+    active = [step for step in active if step not in ended]
+    steps += [*(step._replace(ends=True) for step in chance.sample(active, len(active))), Step("elect", (victim,))]
+    return ", ".join(map(str, steps))
 
 
 def compose(chance: random.Random, brokers: int, weights: Mapping[str, float], absent_max: int) -> str:

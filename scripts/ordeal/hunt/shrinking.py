@@ -66,7 +66,8 @@ class Shrinker:
             small = reductions.reduce(confirmed, lambda one: self.spent_s < self._reduce_s and self._fails(one, self._attempts))
             status = "minimized" if self.spent_s < self._reduce_s else "partly minimized"
             if small.get("rounds"):  # a trial ends at the finding, so more time costs little
-                self._measure(small.lasting(2 * reductions.time_of(small)), may_give_up=False)
+                if not self._measure(small.lasting(2 * reductions.time_of(small)), may_give_up=True):
+                    self._measure(small.lasting(8 * reductions.time_of(small)), may_give_up=False)
             elif not self._measure(small, may_give_up=small != confirmed):
                 self._measure(confirmed, may_give_up=False)
                 status = "reproduced, but a smaller case was unreliable"

@@ -42,6 +42,8 @@ def check_round(text: str, brokers: int, verbs: Collection[str]) -> None:
         is_possible = text in map(name_of, rounds.available(brokers, verbs))
     else:
         used = {step.verb for step in composed.parse(text, brokers, list(ROUNDS))}
+        if composed.WIPE in used and faults.AMNESIA not in verbs:
+            raise ValueError("wipe needs Apache Kafka with ZooKeeper or --metadata-nodes, loop devices and 10 GiB of free space")
         is_possible = (brokers > 2 or used <= {"idle", "kill"}) and (faults.MESSAGE in verbs or used.isdisjoint(composed.OF_MESSAGES))
     if not is_possible:
         raise ValueError(f"{text!r} needs {'three brokers' if brokers < 3 else 'the message proxy, which this trial cannot use'}")

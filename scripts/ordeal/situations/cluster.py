@@ -59,7 +59,9 @@ class Cluster:
         self.failing_controller = 0  # the active controller, shortly before it is isolated
         self.are_verifications_late = False
         self.zookeeper: ZooKeeperElections | None = None  # only if the brokers take no requests for reassignments
-        self.planned_changes = 0  # of leaders and log directories, by the steps of listed rounds
+        self.effects: Counter[str] = Counter()  # by what was attempted and no nemesis verifies: how often it took effect
+        self.has_tiered_storage = False
+        self.tiered_topics: set[str] = set()
         self.transactions = 0  # that the episodes have ended
         self.calm_since: float | None = None  # when the cluster had recovered from the last fault of the trial
         self.faults_over = threading.Event()
@@ -76,8 +78,14 @@ class Cluster:
         self._apis = offered_apis(lambda: dial(brokers[self.nodes[0]], TIMEOUT_S), f"broker n{self.nodes[0]}")
         self.newest_versions = {name: self._apis[api.key].last for name, api in schema.apis().items() if api.key in self._apis}
         self.uses_zookeeper = LEADER_AND_ISR in self._apis
-        response = self.call(self.nodes[0], "ApiVersions", {"ClientSoftwareName": "ordeal", "ClientSoftwareVersion": "1"})
-        self.features = {row["Name"]: row["MaxVersionLevel"] for row in response.get("FinalizedFeatures", ())}
+        self.features = self.feature_levels(self.nodes[0])[0]
+
+    def feature_levels(self, node: int) -> tuple[Counter[str], dict[str, int]]:
+        """Returns the finalized levels according to one broker, and the highest that it supports."""
+        version = 4 if self.offers("ApiVersions", 4) else None  # earlier ones omit the features that can be turned off
+        response = self.call(node, "ApiVersions", {"ClientSoftwareName": "ordeal", "ClientSoftwareVersion": "1"}, version)
+        finalized = Counter({row["Name"]: row["MaxVersionLevel"] for row in response.get("FinalizedFeatures", ())})
+        return finalized, {row["Name"]: row["MaxVersion"] for row in response.get("SupportedFeatures", ())}
 
     def close(self) -> None:
         self.closed.set()

@@ -3,18 +3,21 @@
 import contextlib
 import functools
 import inspect
+import operator
 import re
 import threading
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any, NamedTuple
 
 from ordeal.errors import meant
+from ordeal.kafka import codec
+from ordeal.kafka.error_codes import first_error
 from ordeal.situations.cluster import Partition
-from ordeal.situations.faults import messages, of_processes
+from ordeal.situations.faults import AMNESIA, messages, of_processes
 from ordeal.situations.rounds import Rounds
 
 Lasting = contextlib.AbstractContextManager[None]
-END, MOVE_LOGS = "end", "move-logs"
+END, MOVE_LOGS, RAISE_FEATURE, WIPE = "end", "move-logs", "raise-feature", "wipe"
 STEP_S, ELECTION_S, MOVE_S = 0.3, 1, 0.05
 INTERNAL_TOPICS = ("__consumer_offsets", "__transaction_state", "__share_group_state")
 
@@ -33,11 +36,17 @@ class Step(NamedTuple):
         return f"This ends: {text}" if self.ends else text
 
 
+def _has_current_replica(directory: codec.Values) -> bool:
+    return any(not row["IsFutureKey"] for topic in directory["Topics"] for row in topic["Partitions"])
+
+
 class ComposedRounds(Rounds):
     def compose(self, steps: Sequence[Step], on_step: Callable[[str], None]) -> None:
         """Steps that are still in effect end in reverse order."""
         active: dict[Step, contextlib.ExitStack] = {}
         self._walk.random_leaders = "none"
+        if self._cluster.effects[RAISE_FEATURE]:
+            self._learn_features()
         with self._cluster.failing(), contextlib.ExitStack() as remaining:
             for step in steps:
                 on_step(str(step))
@@ -54,20 +63,39 @@ class ComposedRounds(Rounds):
 
     def elect(self, node: int) -> None:
         """X is elected in each partition of the situations in which it is in sync."""
-        self._elect([node], self._partitions())
+        self._cluster.effects["elect"] += self._elect([node], self._partitions())
 
     def elect_others(self) -> None:
         """A random in-sync follower is elected in each partition of the situations."""
-        self._elect(self._cluster.nodes, self._partitions())
+        self._cluster.effects["elect-others"] += self._elect(self._cluster.nodes, self._partitions())
 
     def elect_coordinator(self, node: int) -> None:
         """X is elected in each partition of the internal topics in which it is in sync."""
-        self._elect([node], [Partition(topic, number) for topic in INTERNAL_TOPICS for number in self._cluster.partitions(topic)])
+        internal = [Partition(topic, number) for topic in INTERNAL_TOPICS for number in self._cluster.partitions(topic)]
+        self._cluster.effects["elect-coordinator"] += self._elect([node], internal)
+
+    def raise_feature(self) -> None:
+        """A random feature is raised to a higher level. For this step, Apache Kafka 4 starts with the levels of 3.9."""
+        cluster = self._cluster
+        finalized, supported = cluster.feature_levels(cluster.any_node())
+        behind = [name for name in sorted(supported) if finalized[name] < supported[name]]
+        for name in self._random.sample(behind, len(behind)):  # the controller rejects a level that depends on another feature
+            level = self._random.randint(finalized[name] + 1, supported[name])
+            request = {"timeoutMs": 1000 * cluster.time_scale, "FeatureUpdates": [{"Feature": name, "MaxVersionLevel": level}]}
+            if not first_error(cluster.call(cluster.controller(), "UpdateFeatures", request)):
+                cluster.effects[RAISE_FEATURE] += 1
+                return
+
+    def _learn_features(self) -> None:
+        """Episodes may use a level once every broker has applied it."""
+        applied = functools.reduce(operator.and_, (self._cluster.feature_levels(node)[0] for node in self._cluster.nodes))
+        self._cluster.features = self._cluster.features | applied  # a new object, because episodes are reading the old one
 
     def _partitions(self) -> list[Partition]:
         return [*(subject.model.at for subject in self._walk.subjects), *set().union(*self._cluster.in_use.copy().values())]
 
-    def _elect(self, nodes: list[int], partitions: list[Partition]) -> None:
+    def _elect(self, nodes: list[int], partitions: list[Partition]) -> int:
+        """Returns the number of new leaders."""
         cluster, leaders = self._cluster, {}
         for at in partitions if cluster.elects else ():
             roles = cluster.roles(at, refresh=not at.number)
@@ -76,7 +104,7 @@ class ComposedRounds(Rounds):
         if first := next(iter(leaders), None):
             cluster.elect(leaders)
             self._wait_until(lambda: cluster.roles(first).leader == leaders[first], ELECTION_S)
-            cluster.planned_changes += sum(cluster.roles(at, refresh=False).leader == node for at, node in leaders.items())
+        return sum(cluster.roles(at, refresh=False).leader == node for at, node in leaders.items())
 
     @contextlib.contextmanager
     def shuffle(self) -> Iterator[None]:
@@ -85,7 +113,7 @@ class ComposedRounds(Rounds):
         self._walk.random_leaders = "any"
         yield
         self._walk.random_leaders = "none"
-        self._cluster.planned_changes += sum(subject.model.roles.leader != leader for subject, leader in before.items())
+        self._cluster.effects["shuffle"] += sum(subject.model.roles.leader != leader for subject, leader in before.items())
 
     @contextlib.contextmanager
     def move_logs(self) -> Iterator[None]:
@@ -100,12 +128,14 @@ class ComposedRounds(Rounds):
     def _move_logs(self, ended: threading.Event) -> None:
         cluster, chance = self._cluster, self._walk.episode.random
         while not ended.wait(MOVE_S):
-            described = cluster.call(node := cluster.any_node(), "DescribeLogDirs", {"Topics": []})
-            if len(directories := [row["LogDir"] for row in described.get("Results", ())]) > 1:
-                at = chance.choice(self._partitions())
+            at = chance.choice(self._partitions())
+            topics = [{"Topic": at.topic, "Partitions": [at.number]}]
+            described = cluster.call(node := cluster.any_node(), "DescribeLogDirs", {"Topics": topics}).get("Results", ())
+            directories = [row["LogDir"] for row in described if not _has_current_replica(row)]
+            if 0 < len(directories) < len(described):
                 move = {"Path": chance.choice(directories), "Topics": [{"Name": at.topic, "Partitions": [at.number]}]}
                 results = cluster.call(node, "AlterReplicaLogDirs", {"Dirs": [move]}).get("Results", ())
-                cluster.planned_changes += sum(not row["ErrorCode"] for topic in results for row in topic["Partitions"])
+                cluster.effects[MOVE_LOGS] += sum(not row["ErrorCode"] for topic in results for row in topic["Partitions"])
 
     def hold_records(self, leader: int, follower: int) -> Lasting:
         """The fetch responses of the leader X do not reach the follower Y."""
@@ -144,13 +174,21 @@ class ComposedRounds(Rounds):
             yield
         self._cluster.restarts[node] += 1
 
+    @contextlib.contextmanager
+    def wipe(self, node: int) -> Iterator[None]:
+        """X loses power and its disk, and stays down."""
+        for subject in self._walk.subjects:
+            subject.wire.may_lose_log = True
+        with self._cluster.failing(node), self._faults(of_processes(AMNESIA, f"n{node}")):
+            yield
 
-INSTANT = ("idle", "elect", "elect-others", "elect-coordinator")
+
+INSTANT = ("idle", "elect", "elect-others", "elect-coordinator", RAISE_FEATURE)
 WITHOUT_FAULT = (*INSTANT, "shuffle", MOVE_LOGS)
 OF_MESSAGES = ("hold-records", "hold-fetches", "hold-markers", "hold-isr-changes", "hold-metadata")
 OF_BROKERS = ("fence", "kill")
 VERBS: dict[str, Callable[..., Any]] = {
-    verb: getattr(ComposedRounds, verb.replace("-", "_")) for verb in (*WITHOUT_FAULT, *OF_MESSAGES, *OF_BROKERS)
+    verb: getattr(ComposedRounds, verb.replace("-", "_")) for verb in (*WITHOUT_FAULT, *OF_MESSAGES, *OF_BROKERS, WIPE)
 }
 ARITY = {verb: len(inspect.signature(method).parameters) - 1 for verb, method in VERBS.items()}
 
@@ -175,4 +213,7 @@ def parse(text: str, brokers: int, other_names: Sequence[str] = ()) -> list[Step
             raise ValueError(f"{part!r}: that step is {'not' if ends else 'already'} in effect")
         active ^= set() if verb in INSTANT else {step}
         steps.append(step._replace(ends=ends))
+    stops = [step.verb for step in steps if step.verb in (WIPE, "kill") and not step.ends]
+    if WIPE in stops and len(stops) > 1:
+        raise ValueError("a round with wipe can have no other wipe or kill, because two copies tolerate only one unclean shutdown")
     return steps

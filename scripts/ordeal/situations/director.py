@@ -12,7 +12,7 @@ from collections.abc import Callable, Collection, Iterator, Sequence
 from ordeal.kafka.primitives import Malformed
 from ordeal.situations import catalog, composed, guest
 from ordeal.situations.cluster import Cluster
-from ordeal.situations.episode import ELECTION, QUIET, RESTART, STALL_S, TOPIC_PREFIX, Episode
+from ordeal.situations.episode import ELECTION, OFFLOAD, QUIET, RESTART, STALL_S, TOPIC_PREFIX, Episode
 from ordeal.situations.faults import MESSAGE, Injector
 from ordeal.situations.outcomes import Journal, NoRace, NotReached, Unsupported, Violation
 from ordeal.situations.replication import wire
@@ -29,7 +29,7 @@ TOPICS_MAX = 30  # per situation
 class Director:
     def __init__(self, cluster: Cluster, journal: Journal, seed: int, schedule: Sequence[str] = ()):
         """The rounds of a schedule run in its order, again and again."""
-        self._schedule = schedule
+        self._schedule, self._verbs = schedule, composed.verbs_of(schedule)
         self.round = ""
         self.served_share = 1.0  # the trial updates it
         self._cluster, self._journal, self._seed = cluster, journal, seed
@@ -91,23 +91,34 @@ class Director:
         """Repeats the situation in each variation, and once more after the last fault, when nothing can clear a stall."""
         cluster, chance = self._cluster, random.Random(f"{self._seed} {situation}")
         variations = itertools.cycle((QUIET, ELECTION) if cluster.guest_prefix else (QUIET, *chance.sample((ELECTION, RESTART), 2)))
+        if cluster.has_tiered_storage:
+            variations = itertools.cycle((OFFLOAD, ELECTION, OFFLOAD, RESTART))
         prefix, topics_max = (cluster.guest_prefix, guest.TOPICS_MAX) if cluster.guest_prefix else (TOPIC_PREFIX, TOPICS_MAX)
-        versions = itertools.cycle(chance.sample((1, 2), 2) if cluster.features.get("transaction.version", 0) >= 2 else (1,))
+        versions = itertools.cycle(chance.sample((1, 2), 2))
         topic, topics, rest_s = "", 0, chance.uniform(0, 1)
         for number in itertools.count(1):
             is_last = topics >= topics_max or cluster.faults_over.wait(rest_s * cluster.time_scale)
             if is_last:
                 self._recovered.wait()
             name, variation = f"{prefix}{situation}.{number}", QUIET if is_last else next(variations)
-            episode = Episode(cluster, name, self._seed, variation, next(versions))
+            episode = Episode(cluster, name, self._seed, variation, next(versions) if cluster.features["transaction.version"] >= 2 else 1)
             episode.reusable_topic = topic
             ended = self._attempt(situation, episode, functools.partial(catalog.EPISODES[situation], episode))
-            if is_last or isinstance(ended, Unsupported) or (isinstance(ended, Violation) and not ended.defect):
+            if is_last or (isinstance(ended, Violation) and not ended.defect):
+                return
+            if isinstance(ended, Unsupported) and not self._await_new_feature():
                 return
             if ended and cluster.calm_since and time.monotonic() - cluster.calm_since > STALL_S * cluster.time_scale:
                 return  # it has waited for a calm cluster already
             topic, topics = "" if ended else episode.reusable_topic, topics + episode.topics_created
             rest_s = chance.uniform(0, 2) * (1 + topics / 2) if self._journal.reached[situation] else 0.5
+
+    def _await_new_feature(self) -> bool:
+        before = self._cluster.features.copy()
+        while composed.RAISE_FEATURE in self._verbs and not self._cluster.faults_over.wait(1):
+            if self._cluster.features != before:
+                return True
+        return False
 
     def _attempt(self, situation: str, episode: Episode, work: Callable[[], None]) -> Exception | None:
         """Records the outcome, and returns what ended the episode early."""
@@ -156,6 +167,8 @@ class Director:
         named = {catalog.name_of(one): one for one in rounds.available}
         rounds.wait(CALM_START_S / (2 if self._schedule else 1))
         for name in itertools.cycle(self._schedule) if self._schedule else self._choose_rounds(rounds):
+            if composed.WIPE in self._verbs:
+                rounds.await_all_replicas()
             self.round = name
             self._journal.record_round(name)
             with contextlib.suppress(NotReached):  # a broker did not respond, and the round has healed its faults

@@ -18,7 +18,7 @@ from ordeal.situations.outcomes import NotReached, NoValidResponse, Unsupported,
 
 Result = TypeVar("Result")
 TOPIC_PREFIX = "situation."
-QUIET, ELECTION, RESTART = "quiet", "election", "restart"  # what vary() does
+QUIET, ELECTION, RESTART, OFFLOAD = "quiet", "election", "restart", "offload"  # what vary() does
 STALL_S = 15  # without progress, after the cluster has recovered from the last fault
 STALL_ATTEMPTS = 30  # in that time, so that a stall of the whole machine does not count
 RESTART_WAIT_S = 10
@@ -34,6 +34,9 @@ TOPIC_SETTINGS = {
     "message.timestamp.type": "CreateTime",
     "index.interval.bytes": 128,
 }
+TIERED = {"remote.storage.enable": "true", "local.retention.ms": 300, "local.retention.bytes": 1}
+EARLIEST_LOCAL, EARLIEST, LATEST = -4, -2, -1  # as timestamps of ListOffsets
+OFFLOAD_WAIT_S = 4
 
 
 class Coordinator(NamedTuple):
@@ -171,6 +174,9 @@ class Episode:
         return [Partition(self.reusable_topic or self.name, number) for number in range(partitions)]
 
     def create_topic(self, assignments: Sequence[Sequence[int]], settings: Mapping[str, object]) -> None:
+        if self.cluster.has_tiered_storage and "cleanup.policy" not in settings:
+            settings = TIERED | dict(settings)
+            self.cluster.tiered_topics.add(self.name)
         configs = TOPIC_SETTINGS | {"min.insync.replicas": min(2, len(assignments[0]))} | dict(settings)
         topic = {
             "Name": self.name,
@@ -207,9 +213,29 @@ class Episode:
             self.cluster.in_use[self.name] = set(map(self.partition_of, candidates))
             self.failover(self.random.choice(candidates))
 
+    def await_offload(self, at: Partition) -> bool:
+        """Gives the leader time to offload the stable records. Returns whether it has deleted its local copy of any."""
+        if self.variation != OFFLOAD or at.topic not in self.cluster.tiered_topics:
+            return False
+
+        def offset(timestamp: int) -> int:
+            topics = [{"Name": at.topic, "Partitions": [{"PartitionIndex": at.number, "Timestamp": timestamp}]}]
+            request = {"ReplicaId": -1, "IsolationLevel": 1, "Topics": topics}
+            return int(self.call(at, "ListOffsets", request, "wait for tiered storage", 8).ok()["Topics"][0]["Partitions"][0]["Offset"])
+
+        stable, deadline = offset(LATEST), time.monotonic() + OFFLOAD_WAIT_S * self.cluster.time_scale
+        while (local := offset(EARLIEST_LOCAL)) < stable and time.monotonic() < deadline:
+            self.sleep(0.5)
+        self.note(f"the leader's local log of {at} starts at offset {local}")
+        is_offloaded = local > offset(EARLIEST)
+        self.cluster.effects[OFFLOAD] += is_offloaded
+        return is_offloaded
+
     def failover(self, of: Partition | Coordinator, at_once: bool = False) -> None:
         """Returns when another replica leads, or one that has restarted since."""
         at, cluster = self.partition_of(of), self.cluster
+        if not at_once and self.await_offload(at) and len(cluster.roles(at).replicas) > 2 and self.random.random() < 0.6:
+            return self.replace_leader(at)
         before = cluster.roles(at)
         if len(before.replicas) < 2:
             raise Unsupported("the cluster has a single broker") if len(cluster.nodes) < 2 else NotReached(f"{at} has a single replica")

@@ -10,8 +10,8 @@ from ordeal.testbed.nemesis import Nemesis
 Fault = dict[str, Any]
 BASIC = ("net.partition", "net.simplex", "proc.kill", "proc.pause", "proc.restart")
 OF_PACKETS = ("net.delay", "net.loss")
-MESSAGE, POWER_CUT = "net.message", "node.power_cut"
-ALL = tuple(sorted((*BASIC, *OF_PACKETS, MESSAGE, POWER_CUT)))
+MESSAGE, POWER_CUT, AMNESIA = "net.message", "node.power_cut", "node.amnesia"
+ALL = tuple(sorted((*BASIC, *OF_PACKETS, MESSAGE, POWER_CUT, AMNESIA)))
 COMMAND_S = 300
 
 
@@ -39,7 +39,7 @@ def messages(api: str, senders: Iterable[int], receivers: Iterable[int], action:
 def examples(verbs: Collection[str]) -> list[Fault]:
     """Returns steps for which the nemesis prepares everything that these faults need."""
     steps = (of_links("net.delay", [1], [2], by="1ms"), of_links(MESSAGE, [1], [2], action="hold"), of_processes(POWER_CUT, "n1"))
-    return [step for step in steps if step["do"] in verbs]
+    return [step for step in steps if step["do"] in verbs or (step["do"] == POWER_CUT and AMNESIA in verbs)]
 
 
 class Injector:

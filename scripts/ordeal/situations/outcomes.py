@@ -1,5 +1,6 @@
 """How an attempt to reach a situation ends, and the file that records it (docs/formats/trial.md)."""
 
+import itertools
 import json
 import re
 import threading
@@ -23,11 +24,13 @@ KNOWN_DEFECTS = {
     "skipped-epoch": "a leader that never applies the epoch of another leader commits records by its followers' outdated positions",
     "repeated-marker": "with transaction version 1, a late copy of a marker ends the producer's next transaction",
     "producer-snapshot": "a restarted broker knows only the last batch of each producer, and rejects the retry of an earlier one",
+    "remote-snapshot": "a replica that starts from tiered storage deletes the producer snapshot that it fetched, and forgets all producers",
 }
 # Any episode with a transaction can meet this defect, so the coordinator's log identifies it.
 SKIPPED_MARKER = "KAFKA-20734"
 OF_SKIPPED_MARKER = ("hanging-transaction", "fused-transactions", "aborted-transaction-read", "lost-commit", "stalled", "wrong-table",
                      "zombie-write", "wrong-response", "torn-transaction")  # fmt: skip
+OF_PRODUCER_STATE = ("duplicate", "broken-sequence", "zombie-write", "fused-transactions", "aborted-transaction-read")
 REPLACED = r"in (?P<at>\S+/\d+), .*? at offset (?P<offset>\d+)"
 # Where the text of a violation names a committed offset, or the end offset after it.
 OFFSET_IN = {
@@ -113,6 +116,20 @@ def lost_by_skipped_epoch(run: Path, violation: Violation) -> bool:
     return False
 
 
+def served_without_producers(run: Path, violation: Violation, steps: Sequence[str]) -> bool:
+    """Whether a broker that took part has deleted the snapshot of the named partition right after it had fetched it."""
+    if violation.property not in OF_PRODUCER_STATE or not (named := re.search(r"(\S+)/(\d+)\b", str(violation))):
+        return False
+    partition = re.compile(rf"[=/]{re.escape(named[1])}-{named[2]}\b")
+    for node in set(re.findall(r"accepted by n(\d+)", " ".join(step for step in steps if step.startswith(("write", "fetch"))))):
+        if (path := run / "nodes" / node / "broker.log").exists():
+            with path.open(errors="replace") as log:
+                for one, following in itertools.pairwise(line for line in log if "producer" in line and partition.search(line)):
+                    if "Reloading the producer state snapshots" in one and "Deleted producer state snapshot" in following:
+                        return True
+    return False
+
+
 class Journal:
     """Appends outcomes to the run directory. It is thread-safe."""
 
@@ -141,6 +158,8 @@ class Journal:
             violation.defect = SKIPPED_MARKER
         if lost_by_skipped_epoch(self.run, violation):
             violation.defect = "skipped-epoch"
+        if served_without_producers(self.run, violation, steps):
+            violation.defect = "remote-snapshot"
         if violation.defect not in self._accepted:
             self.alarm = self.alarm or f"{violation.property}: {violation}"
         fields = {"property": violation.property, "text": str(violation), "defect": violation.defect}

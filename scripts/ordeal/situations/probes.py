@@ -65,7 +65,7 @@ def relevant_settings(reported: Mapping[str, str]) -> dict[str, str]:
 def obstacle(cluster: Cluster, situation: str, broker_settings: Collection[str]) -> str:
     """Returns why the probe's model may not hold for these brokers, or an empty string."""
     for name, oldest in (OF_ALL | NEEDS.get(situation, {})).items():
-        if (cluster.features | cluster.newest_versions).get(name, -1) < oldest:
+        if {**cluster.features, **cluster.newest_versions}.get(name, -1) < oldest:
             return f"the brokers do not support version {oldest} of {name}"
     if cluster.uses_zookeeper:
         return "the models do not cover clusters with ZooKeeper"

@@ -9,6 +9,7 @@ from collections.abc import Callable, Collection, Iterator
 from ordeal.config import catalog, plans
 from ordeal.situations.cluster import Cluster
 from ordeal.situations.faults import MESSAGE, POWER_CUT, Fault, Injector, hosts, messages, of_links, of_processes, partition
+from ordeal.situations.outcomes import NotReached
 from ordeal.situations.replication.walk import Walk
 
 EVICTION_S = 5
@@ -163,6 +164,16 @@ class Rounds:
         while time.monotonic() < deadline and not self._walk.is_replicated():
             self.wait(0.1)
         self._cluster.elect_preferred()
+
+    def await_all_replicas(self) -> None:
+        """Returns when every broker reports full ISRs for all topics, so that one disk can be lost."""
+        while True:
+            with contextlib.suppress(NotReached):
+                listed = [self._cluster.call(node, "Metadata", {"Topics": None}).get("Topics", ()) for node in self._cluster.nodes]
+                rows = (row for topics in listed for topic in topics for row in topic["Partitions"])
+                if all(listed) and all(set(row["IsrNodes"]) == set(row["ReplicaNodes"]) for row in rows):
+                    return
+            self.wait(0.2)
 
     def wait(self, seconds: float) -> None:
         if self._cluster.faults_over.wait(seconds * self._cluster.time_scale**0.5):

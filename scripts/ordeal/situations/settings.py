@@ -32,6 +32,11 @@ OF_KAFKA = {
     "transaction.state.log.num.partitions": "17",
     "share.coordinator.state.topic.num.partitions": "3",
 }
+TIERED_STORAGE = "remote.log.storage.system.enable"
+
+
+def has_tiered_storage(given: Mapping[str, str]) -> bool:
+    return given.get(TIERED_STORAGE, "").strip().lower() == "true"
 
 
 def matches(key: str, patterns: Iterable[str]) -> bool:

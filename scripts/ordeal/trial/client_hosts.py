@@ -106,7 +106,8 @@ class ClientHosts:
             raise client_failed("the auditor", ended, self.file(host, "err-sample.log"))
 
     def _without_write(self) -> list[str]:
-        return [host for host in self.workload_hosts if not self._monitor.live.totals.get(host, {}).get("ok")]
+        with_producers = self.workload_hosts[: self._spec.producers or None]
+        return [host for host in with_producers if not self._monitor.live.totals.get(host, {}).get("ok")]
 
     def _run(self, host: str, command: str, limit_s: int, phase: str, text: str, out: Path | None = None) -> dict[str, Any]:
         self._spawn(host, command, command, out)

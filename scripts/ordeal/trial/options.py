@@ -197,6 +197,10 @@ def resolve(arguments) -> Spec:
     situation_options.apply(spec, arguments, source)
     app_options.apply(spec, arguments, source)
     _check(spec, arguments)
+    if work.name == "log" and not scenario and spec.clients > spec.producers:
+        if arguments.clients is not None or "clients" in workload:
+            raise usage(f"each of the {spec.clients} client hosts needs a producer", f"use --producers {spec.clients} or --clients {spec.producers}")
+        spec.clients = spec.producers
     if not scenario:
         _reject_ignored(spec, arguments, source)
     group_protocol.check(spec)

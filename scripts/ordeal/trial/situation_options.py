@@ -52,8 +52,12 @@ def apply(spec: Spec, arguments: argparse.Namespace, plan: plans.Plan) -> None:
     spec.rounds = plan.fields.get("rounds", [])
     if not targets.find(spec.target).controlled:
         return _use_default_faults(spec)
-    check_rounds(spec, faults.ALL)
-    if spec.rounds and composed.verbs_of(spec.rounds) <= set(composed.WITHOUT_FAULT) and "min_faults" not in plan.places:
+    check_rounds(spec, [verb for verb in faults.ALL if verb != faults.AMNESIA or spec.target == "kafka"])
+    if composed.WIPE in (verbs := composed.verbs_of(spec.rounds)) and (
+        (plan.fields.get("loss"), spec.situations) != ("any", ["replication"]) or composed.MOVE_LOGS in verbs
+    ):
+        raise usage(f"{plan.places['rounds']}: wipe needs `loss: any` and `situations: [replication]`, and excludes move-logs", HELP)
+    if verbs and verbs <= set(composed.WITHOUT_FAULT) and "min_faults" not in plan.places:
         spec.min_faults = 0
     spec.faults = list(faults.BASIC)  # the trial adds those that its machine supports
     spec.settings |= settings.REQUIRED

@@ -15,6 +15,7 @@ from ordeal.monitoring.monitor import Monitor
 from ordeal.situations import catalog, composed, faults, guest, probes, settings
 from ordeal.situations.cluster import Cluster
 from ordeal.situations.director import Director
+from ordeal.situations.episode import OFFLOAD
 from ordeal.situations.outcomes import Journal
 from ordeal.situations.zookeeper_elections import ZooKeeperElections
 from ordeal.targets.base import Target
@@ -27,15 +28,15 @@ VOLUMES_FROM_BYTES = 10 * 2**30  # of free space; a smaller volume has too few i
 STATUS_S = 1.5  # the clients report their totals more often than this
 
 
-def supported_faults(target: Target, run: Path) -> list[str]:
+def supported_faults(target: Target, run: Path, wipes: bool) -> list[str]:
     """A power failure must lose no acknowledged write, and only Ordeal's broker guarantees that for all of its files."""
     spec, able = target.spec, nemesis.capabilities()
     verbs = list(faults.OF_PACKETS) if os.access("/dev/net/tun", os.R_OK | os.W_OK) else []
     if "nftables translates addresses" in able:
         verbs.append(faults.MESSAGE)
     syncs = spec.target == "ordeal" and spec.durability == "fsync" and "log.flush.interval.messages" not in spec.settings
-    if syncs and "loop devices" in able and shutil.disk_usage(run).free > VOLUMES_FROM_BYTES:
-        verbs.append(faults.POWER_CUT)
+    if "loop devices" in able and shutil.disk_usage(run).free > VOLUMES_FROM_BYTES:
+        verbs += [faults.POWER_CUT] * syncs + [faults.AMNESIA] * wipes
     return sorted([*faults.BASIC, *(verb for verb in verbs if not settings.matches(verb, target.unsupported()))])
 
 
@@ -70,6 +71,7 @@ class SituationPhases:
         brokers = {node: (target.address(node), layout.CLIENT_PORT) for node in target.nodes()}
         has_metadata_log = target.spec.target in ("ordeal", "kafka") and target.controllers != "zookeeper"
         cluster = Cluster(brokers, dial, target.patience, layout.REPLICATION_PORT, has_metadata_log)
+        cluster.has_tiered_storage = settings.has_tiered_storage(target.spec.settings) and cluster.offers("ListOffsets", 8)
         if target.controllers == "zookeeper" and not cluster.reassigns:
             servers = [(target.address(node), layout.CONTROLLER_PORT) for node in target.metadata_nodes()]
             cluster.zookeeper = ZooKeeperElections(servers, dial)
@@ -138,9 +140,10 @@ class SituationPhases:
     def unmet(self) -> list[str]:
         """The nemesis verifies faults, but not the other steps of a round."""
         verbs = composed.verbs_of(self._target.spec.rounds) - {"idle"}
-        if verbs and verbs <= set(composed.WITHOUT_FAULT) and not self._cluster.planned_changes:
-            return [f"no step of the rounds took effect ({', '.join(sorted(verbs))})"]
-        return []
+        effects = self._cluster.effects
+        idle = [verb for verb in sorted(verbs) if not effects[verb]] if verbs <= set(composed.WITHOUT_FAULT) else []
+        reasons = [f"the step {verb} never took effect" for verb in idle]
+        return reasons + ["no record was offloaded to tiered storage"] * (effects.get(OFFLOAD) == 0)
 
     def close(self) -> None:
         self._resources.close()

@@ -20,6 +20,7 @@ from ordeal.config import clients, group_protocol, librdkafka
 from ordeal.config.spec import Spec
 from ordeal.errors import PASS, OrdealError, usage
 from ordeal.monitoring.monitor import Monitor
+from ordeal.situations import composed
 from ordeal.tail import last_lines
 from ordeal.targets.base import STATE, WATCH_FOLDER
 from ordeal.targets.external import ExternalCluster
@@ -127,7 +128,8 @@ class Trial:
         (self.folder / "plan.yaml").write_text(s.plan_text, encoding="utf-8")
         preflight.check_plan(s, self.folder / "plan.yaml", watched=not self.target.traces)
         if s.situations and self.target.controlled:
-            s.faults = supported_faults(self.target, self.folder)
+            wipes = composed.WIPE in composed.verbs_of(s.rounds) and bool(self.target.metadata_nodes())
+            s.faults = supported_faults(self.target, self.folder, wipes)
             situation_options.check_rounds(s, s.faults)
         preflight.check_target(s, self.target)
         preflight.prepare_brokers(s, self.target, self.folder)

@@ -58,4 +58,4 @@ def test_a_trial_is_shrunk_to_its_one_harmful_fault_and_resumes(tmp_path):
 def test_rounds_without_faults_pass_only_if_they_take_effect(tmp_path, step, takes_effect):
     """Ordeal's broker has a single log directory."""
     done = ordeal(tmp_path, "run", *plan_of(tmp_path, situations=["replication"], rounds=[step]), "--time", "10s")
-    assert (done.returncode, "no step of the rounds" in done.stdout) == ((0, False) if takes_effect else (2, True)), told(done)
+    assert (done.returncode, "never took effect" in done.stdout) == ((0, False) if takes_effect else (2, True)), told(done)

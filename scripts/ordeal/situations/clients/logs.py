@@ -16,7 +16,6 @@ from ordeal.situations.outcomes import NotReached, Violation, require
 Batch = dict[str, Any]  # as ordeal.kafka.batches describes it
 ABORT_MARKER, COMMIT_MARKER = "hex:00000000", "hex:00000001"
 FILLER = "filler"  # the key of records that only move the end of the log
-EARLIEST, LATEST = -2, -1
 FOLLOWER_FETCH = 11  # from this version on, a consumer may fetch from any replica
 COMPACTED = {"cleanup.policy": "compact", "segment.ms": 100, "min.cleanable.dirty.ratio": 0, "delete.retention.ms": 100}
 
@@ -162,6 +161,7 @@ class Log:
 
     def expect(self, keys: Sequence[str], missing: str = "lost-write", unexpected: str = "aborted-read", start: int | None = None) -> None:
         """Requires that a consumer reads exactly these records, in this order."""
+        self._episode.await_offload(self.at)
         found = [record.key for record in self.read(start)]
         for violated, problem, affected in (
             (missing, "lacks", [key for key in keys if key not in found]),

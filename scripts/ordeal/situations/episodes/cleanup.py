@@ -5,8 +5,6 @@ from collections.abc import Callable, Iterable, Mapping
 from ordeal.situations.clients.logs import (
     COMMIT_MARKER,
     COMPACTED,
-    EARLIEST,
-    LATEST,
     Log,
     Record,
     batch_of,
@@ -17,7 +15,7 @@ from ordeal.situations.clients.logs import (
     offset_of,
 )
 from ordeal.situations.clients.producers import Producer, Transactional
-from ordeal.situations.episode import Episode
+from ordeal.situations.episode import EARLIEST, LATEST, Episode
 from ordeal.situations.outcomes import DIVERGENCE, NotReached, Violation, reached_if, require
 
 TABLE_READS = 3  # a read that takes longer than delete.retention.ms may miss a tombstone or a marker

@@ -5,8 +5,8 @@ import time
 from collections.abc import Callable, Iterable, Mapping
 
 from ordeal.kafka import codec
-from ordeal.situations.clients.logs import LATEST
 from ordeal.situations.cluster import Roles
+from ordeal.situations.episode import LATEST
 from ordeal.situations.outcomes import Violation, require
 from ordeal.situations.replication.walk import DEBUGGING_REPLICA, ON_WIRE, TICK_S, Subject, Walk
 
@@ -43,8 +43,8 @@ class Inspection:
     def inspect_logs(self, node: int) -> float:
         """Elects a replica that seems to lack a committed record. That succeeds only if it is still in the ISR."""
         subjects, suspects = self._walk.subjects, {}
-        epochs = {  # a reassignment may have emptied a replica since, so then no epoch proves anything
-            one.model.at.number: -1 if one.reassigned else roles.epoch for one in subjects if node in (roles := one.model.roles).isr
+        epochs = {  # if a replica may have been emptied since, no epoch proves anything
+            one.model.at.number: -1 if one.wire.may_lose_log else roles.epoch for one in subjects if node in (roles := one.model.roles).isr
         }
         sent_ns = time.monotonic_ns()
         rows = self._log_ends(node, epochs) if epochs else []

@@ -15,10 +15,10 @@ from pathlib import Path
 from typing import Literal
 
 from ordeal.kafka.error_codes import Error
-from ordeal.situations.clients.logs import FOLLOWER_FETCH, LATEST, Batch, batch_of, complete_batches, keys_of
+from ordeal.situations.clients.logs import FOLLOWER_FETCH, Batch, batch_of, complete_batches, keys_of
 from ordeal.situations.clients.producers import Producer
 from ordeal.situations.cluster import Partition
-from ordeal.situations.episode import Episode
+from ordeal.situations.episode import LATEST, Episode
 from ordeal.situations.outcomes import Journal, NotReached, Violation, require
 from ordeal.situations.replication.model import PartitionModel
 from ordeal.situations.replication.wire import WireModel
@@ -31,6 +31,7 @@ TICK_S = 0.06
 WRITERS = 3  # per broker, with acks=all; a connection is blocked until its write is acknowledged
 DEBUGGING_REPLICA = -2  # reads any replica of an older broker, including its uncommitted records
 STEPS_SHOWN = 80
+LEAVE_LOG_INTACT = {"unfenced-fetch", "end-offset-regression", "forgotten-topic"}
 
 
 @dataclass(eq=False)
@@ -45,7 +46,12 @@ class Subject:
     sequence: int = 0
     sending: threading.Lock = field(default_factory=threading.Lock)
     elected_at: float = 0
-    violated: bool = False
+    violations: set[str] = field(default_factory=set)
+
+    @property
+    def violated(self) -> bool:
+        """Whether its model may be wrong, so that further checks would prove nothing."""
+        return not self.violations <= LEAVE_LOG_INTACT
 
 
 class Walk:
@@ -101,14 +107,15 @@ class Walk:
 
     @contextlib.contextmanager
     def checking(self, subject: Subject, situation: str = "replicas-compared") -> Iterator[PartitionModel]:
-        """Records the first violation of each partition."""
+        """Records the first violation of each property in a partition, up to the first that affects its log."""
         with self._lock:
             model = subject.model
             try:
                 yield model
             except Violation as violation:
-                if not subject.violated:
-                    subject.violated, since = True, model.since_ns or time.monotonic_ns()
+                since, model.since_ns = model.since_ns or time.monotonic_ns(), 0
+                if not subject.violated and violation.property not in subject.violations:
+                    subject.violations.add(violation.property)
                     before = [(at, step) for at, step in model.steps if at <= since][-STEPS_SHOWN // 2 :]
                     after = [(at, step) for at, step in model.steps if at > since][: STEPS_SHOWN // 2]
                     steps = dict(before + after)

@@ -31,7 +31,8 @@ class Replica:
 
 class WireModel:
     def __init__(self, model: PartitionModel, reassigned: bool):
-        self._model, self._reassigned = model, reassigned
+        self._model = model
+        self.may_lose_log = reassigned  # a replica may have begun again with an empty log
         self._replicas: dict[int, Replica] = defaultdict(Replica)
         self._commits: deque[tuple[int, int]] = deque([(0, 0)], COMMITS_KEPT)  # rising end offsets, and when each was seen
 
@@ -39,7 +40,7 @@ class WireModel:
         replica, epoch, offset = self._replicas[follower], row["epoch"], row["offset"]
         # A fetch on another connection may have been delayed, unless it has a later epoch.
         is_later = epoch > replica.confirmed_in[0] or row["connection"] == replica.confirmed_in[1]
-        if is_later and not self._reassigned:
+        if is_later and not self.may_lose_log:
             text = f"n{follower} had the committed records of {self._model.at} below offset {replica.committed}"
             require(offset >= replica.committed, "committed-truncation", f"{text}, and then fetched from offset {offset}")
         if epoch > replica.epoch:
@@ -50,11 +51,11 @@ class WireModel:
 
     def on_response(self, follower: int, leader: int, row: Row) -> None:
         replica, epoch = self._replicas[follower], row["epoch"]
+        self._on_committed(leader, row["high_watermark"], row["t"])
         text = f"n{leader} served records of leader epoch {row['last_epoch']} to n{follower}, which fetched {self._model.at} in epoch"
         require(not row["last_epoch"] > epoch >= 0, "unfenced-fetch", f"{text} {epoch}")
         if (committed := min(row["offset"], row["high_watermark"])) > replica.committed:
             replica.committed, replica.confirmed_in = committed, (epoch, row["connection"])
-        self._on_committed(leader, row["high_watermark"], row["t"])
 
     def on_acknowledged(self, leader: int, offset: int, time_ns: int) -> None:
         """The partition's minimum ISR must be 2."""

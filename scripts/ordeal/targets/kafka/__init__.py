@@ -13,9 +13,10 @@ from pathlib import Path
 from ordeal import layout
 from ordeal.errors import meant, usage
 from ordeal.kafka.primitives import Malformed, of_id
+from ordeal.situations import composed
 from ordeal.situations import settings as situation_settings
 from ordeal.targets import capabilities
-from ordeal.targets.kafka import kafka_files, kafka_metadata, zookeeper
+from ordeal.targets.kafka import kafka_files, kafka_metadata, tiered_storage, zookeeper
 from ordeal.targets.base import Target, no_mutations
 from ordeal.targets.kafka.kafka_properties import broker_properties, properties, voters_of, write
 from ordeal.targets.kafka.kafka_releases import KRAFT, MODES, ZOOKEEPER
@@ -53,6 +54,7 @@ class KafkaBroker(Target):
         self.dynamic_quorum = "quorum.voters" in spec.all_faults  # KIP-853
         self._unread = ""  # why the metadata log could not be read
         self._left_out: list[str] = []
+        self._storage_plugin: Path | None = None
 
     @classmethod
     def add_options(cls, p) -> None:
@@ -94,6 +96,10 @@ class KafkaBroker(Target):
         if self.spec.situations:
             self.spec.settings = situation_settings.for_kafka(self.spec.settings, known)
         refuse_unknown(self.spec.settings, known, self.title)
+        if tiered_storage.needs_plugin(self.spec.settings):
+            if self.mode == ZOOKEEPER or self.spec.security != "plaintext":
+                raise usage("Ordeal sets up tiered storage only with KRaft and without --security", tiered_storage.OWN_PLUGIN)
+            self._storage_plugin = tiered_storage.plugin_of(self.oldest)
         for build in self.builds:
             kafka_files.ensure_archive(build, terminal)
 
@@ -139,12 +145,13 @@ class KafkaBroker(Target):
     def prepare(self, run: Path) -> None:
         if self.mode == ZOOKEEPER:
             return self._prepare_zookeeper(run)
-        security = self.security_settings()
-        files = [write_properties(self.spec, node, run, self.dynamic_quorum, self.metadata_nodes(), security) for node in self.servers()]
+        added = self.security_settings() | (tiered_storage.properties(self._storage_plugin, run, self.spec.nodes) if self._storage_plugin else {})
+        files = [write_properties(self.spec, node, run, self.dynamic_quorum, self.metadata_nodes(), added) for node in self.servers()]
         initial = ",".join(f"{voter}:{cluster_id(voter)}" for voter in voters_of(self.spec))  # with their directory ids
         voting = layout.VOTERS_MAX if self.dynamic_quorum else 0
         kafka_files.format_all(self.oldest, files[:voting], cluster_id(run.name), "--initial-controllers", initial)
-        kafka_files.format_all(self.oldest, files[voting:], cluster_id(run.name))
+        starts_older = composed.RAISE_FEATURE in composed.verbs_of(self.spec.rounds) and self.oldest.release.since("4.0")
+        kafka_files.format_all(self.oldest, files[voting:], cluster_id(run.name), *("--release-version", "3.9") * starts_older)
 
     def _prepare_zookeeper(self, run: Path) -> None:
         servers = self.metadata_nodes()
@@ -169,7 +176,8 @@ class KafkaBroker(Target):
         folder = self.folder(run, node)
         if self.mode == ZOOKEEPER and node in self.metadata_nodes():
             return [build.java, *zookeeper.JVM, *build.jvm_options, zookeeper.MAIN_CLASS, str(folder / "zoo.cfg")]
-        argv = [build.java, *(RECOMMENDED_HEAP if self.benchmarked else [f"-Xmx{self.heap}"]), *JVM, *(LIGHT_LOAD if self.spec.script or self.spec.situations else ()), *build.jvm_options, "kafka.Kafka", str(folder / "server.properties")]
+        needs_heap = self.benchmarked or situation_settings.has_tiered_storage(self.spec.settings)  # a remote read allocates its maximum size
+        argv = [build.java, *(RECOMMENDED_HEAP if needs_heap else [f"-Xmx{self.heap}"]), *JVM, *(LIGHT_LOAD if self.spec.script or self.spec.situations else ()), *build.jvm_options, "kafka.Kafka", str(folder / "server.properties")]
         first = zookeeper.await_session_expiry(run, node) if self.mode == ZOOKEEPER else self._format_if_wiped(run, node)
         return ["sh", "-ec", f'{first}; exec "$@"', "sh", *argv] if first else argv
 
@@ -223,7 +231,7 @@ class KafkaBroker(Target):
 
 def refuse_unknown(settings: dict, known: set[str], title: str) -> None:
     for key in settings:
-        if key in known or key.startswith(("listener.name.", "unstable.", "config.providers.", "super.users", "allow.everyone.")):
+        if key in known or key.startswith(("listener.name.", "unstable.", "config.providers.", "super.users", "allow.everyone.", "rsm.config.", "rlmm.config.")):
             continue
         raise usage(f"setting {key}: {title} has no such setting{meant(key, known)}", "Kafka's documentation lists its broker settings")
 
@@ -233,9 +241,9 @@ def cluster_id(name: str) -> str:
     return "o" + of_id(hashlib.sha256(name.encode()).digest()[:16])[1:]
 
 
-def write_properties(spec, node: int, run: Path, dynamic_quorum: bool = False, dedicated=(), security=None) -> Path:
+def write_properties(spec, node: int, run: Path, dynamic_quorum: bool = False, dedicated=(), added=None) -> Path:
     folder = run / "nodes" / str(node)
-    return write(folder, properties(spec, node, folder.resolve(), dynamic_quorum, dedicated) | (security or {}) | spec.settings)
+    return write(folder, properties(spec, node, folder.resolve(), dynamic_quorum, dedicated) | (added or {}) | spec.settings)
 
 
 TARGET = KafkaBroker
