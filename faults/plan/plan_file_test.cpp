@@ -46,10 +46,14 @@ TEST_CASE("every built-in plan is a valid plan file, and only `none` may pass wi
 
 TEST_CASE("a plan needs a fault unless it asks for none") {
   const std::string step = "steps: [{when: 1h, do: proc.kill, on: n1}]\n";
-  const std::vector<std::tuple<std::string, bool, int>> cases{
-      {"app: {command: x}", true, 1},    {"name: x", true, 1},    {"min_faults: 3", true, 3},
-      {"min_faults: 0", false, 0},       {"steps: []", false, 0}, {step, false, 1},
-      {step + "min_faults: 0", false, 0}, {"app: {steps: [all]}", false, 1}};
+  const std::vector<std::tuple<std::string, bool, int>> cases{{"app: {command: x}", true, 1},
+                                                              {"name: x", true, 1},
+                                                              {"min_faults: 3", true, 3},
+                                                              {"min_faults: 0", false, 0},
+                                                              {"steps: []", false, 0},
+                                                              {step, false, 1},
+                                                              {step + "min_faults: 0", false, 0},
+                                                              {"app: {steps: [all]}", false, 1}};
   for (const auto& [text, needs_defaults, min_faults] : cases) {
     const PlanFile file = accepted_file(text);
     CHECK_MESSAGE(file.needs_default_faults == needs_defaults, text);

@@ -2,6 +2,7 @@
 
 import json
 import random
+from types import SimpleNamespace
 
 import pytest
 from test_cli import ordeal
@@ -9,6 +10,7 @@ from test_cli import ordeal
 from ordeal.errors import OrdealError
 from ordeal.hunt import evidence, reductions, schedules, symptoms
 from ordeal.hunt.case import Case
+from ordeal.hunt.shrinking import Shrinker
 from ordeal.reports import hunt as pages
 from ordeal.situations import catalog, composed, faults
 from ordeal.situations.outcomes import Journal, Violation
@@ -92,6 +94,19 @@ def test_the_remaining_step_of_a_plan_moves_to_the_start_of_a_short_trial():
     steps = [{"id": f"r{n}", "when": {"time": f"{n * 5000}ms"}, "hold": "3s"} for n in range(1, 12)]
     small = reductions.reduce(Case([], {"steps": steps, "time": "60s"}), lambda case: "r8" in [one["id"] for one in case.get("steps")])
     assert small.document == {"steps": [{"id": "r8", "when": {"time": "2000ms"}, "hold": "3s"}], "time": "10s"}
+
+
+@pytest.mark.parametrize(("needed_s", "time", "failed"), [(20, "20s", 5), (21, "80s", 5), (81, "80s", 0)])
+def test_a_case_that_misses_its_finding_gets_more_time(tmp_path, needed_s, time, failed):
+    class Scripted(Shrinker):
+        def _confirm(self):
+            return Case([], {"rounds": ["idle"], "time": "10s"})
+
+        def _trial(self, candidate, attempt):
+            return {"findings": ["a"] * (reductions.time_of(candidate) >= needed_s), "folder": "trial"}
+
+    (shrinker := Scripted(SimpleNamespace(directory=tmp_path), tmp_path, "a", 1, 1, ())).run()
+    assert (shrinker.result.case.get("time"), shrinker.result.failed, shrinker.result.trials) == (time, failed, 5)
 
 
 def test_the_control_keeps_the_workload_and_never_names_the_tested_cluster():

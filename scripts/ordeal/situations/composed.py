@@ -10,7 +10,6 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import Any, NamedTuple
 
 from ordeal.errors import meant
-from ordeal.kafka import codec
 from ordeal.kafka.error_codes import first_error
 from ordeal.situations.cluster import Partition
 from ordeal.situations.faults import AMNESIA, messages, of_processes
@@ -34,10 +33,6 @@ class Step(NamedTuple):
         text = str(VERBS[self.verb].__doc__)
         text = re.sub(r"\b[XY]\b", lambda name: f"n{self.nodes['XY'.index(name[0])]}", text)
         return f"This ends: {text}" if self.ends else text
-
-
-def _has_current_replica(directory: codec.Values) -> bool:
-    return any(not row["IsFutureKey"] for topic in directory["Topics"] for row in topic["Partitions"])
 
 
 class ComposedRounds(Rounds):
@@ -131,11 +126,11 @@ class ComposedRounds(Rounds):
             at = chance.choice(self._partitions())
             topics = [{"Topic": at.topic, "Partitions": [at.number]}]
             described = cluster.call(node := cluster.any_node(), "DescribeLogDirs", {"Topics": topics}).get("Results", ())
-            directories = [row["LogDir"] for row in described if not _has_current_replica(row)]
-            if 0 < len(directories) < len(described):
-                move = {"Path": chance.choice(directories), "Topics": [{"Name": at.topic, "Partitions": [at.number]}]}
-                results = cluster.call(node, "AlterReplicaLogDirs", {"Dirs": [move]}).get("Results", ())
-                cluster.effects[MOVE_LOGS] += sum(not row["ErrorCode"] for topic in results for row in topic["Partitions"])
+            if len(described) > 1:
+                directory = chance.choice(described)  # the current one cancels a move
+                move = {"Path": directory["LogDir"], "Topics": [{"Name": at.topic, "Partitions": [at.number]}]}
+                error = first_error(cluster.call(node, "AlterReplicaLogDirs", {"Dirs": [move]}))
+                cluster.effects[MOVE_LOGS] += not error and not any(topic["Partitions"] for topic in directory["Topics"])
 
     def hold_records(self, leader: int, follower: int) -> Lasting:
         """The fetch responses of the leader X do not reach the follower Y."""

@@ -71,7 +71,8 @@ class SituationPhases:
         brokers = {node: (target.address(node), layout.CLIENT_PORT) for node in target.nodes()}
         has_metadata_log = target.spec.target in ("ordeal", "kafka") and target.controllers != "zookeeper"
         cluster = Cluster(brokers, dial, target.patience, layout.REPLICATION_PORT, has_metadata_log)
-        cluster.has_tiered_storage = settings.has_tiered_storage(target.spec.settings) and cluster.offers("ListOffsets", 8)
+        can_tier = target.spec.target == "kafka" and cluster.offers("ListOffsets", 8)
+        cluster.has_tiered_storage = can_tier and settings.has_tiered_storage(target.spec.settings)
         if target.controllers == "zookeeper" and not cluster.reassigns:
             servers = [(target.address(node), layout.CONTROLLER_PORT) for node in target.metadata_nodes()]
             cluster.zookeeper = ZooKeeperElections(servers, dial)

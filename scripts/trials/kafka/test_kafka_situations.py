@@ -23,7 +23,7 @@ def test_a_replica_from_tiered_storage_forgets_its_producers(tmp_path):
 
 def test_situations_begin_when_their_features_have_been_raised(tmp_path):
     names = ["late-end-of-transaction", "static-member-returns"]
-    done = trial(tmp_path, "4.4.0", situations=names, rounds=[", ".join(["raise-feature"] * 8)], time="40s")
+    done = trial(tmp_path, "4.4.0", situations=names, rounds=[", ".join(["move-logs", *["raise-feature"] * 8])], time="40s")
     assert done.returncode == 0, told(done)
     for name in names:
         outcomes = [event["event"] for event in symptoms.events_of(tmp_path / "latest") if event.get("situation") == name]
