@@ -19,9 +19,11 @@ NOBODY = pwd.getpwnam("nobody")
 
 
 def test_a_trial_with_kills_and_partitions_passes(tmp_path):
+    """librdkafka 2.0.2 can lose a write by itself after an aborted transaction (the allowance `abandoned-batch`)."""
     plan = tmp_path / "mixed.yaml"
     plan.write_text((paths.PLANS / plan.name).read_text().replace("min_faults: 2", "min_faults: 4"))
-    done = ordeal(tmp_path, "run", "--plan", str(plan), "--seed", "1", "--rate", "500", *UNTIL_CHECKED, "--keep")
+    workload = ("--workload", "full", "--client", "native", "--rate", "500")
+    done = ordeal(tmp_path, "run", "--plan", str(plan), *workload, "--seed", "1", *UNTIL_CHECKED, "--keep")
     assert done.returncode == 0, told(done)
     found = verdict(tmp_path)
     assert found["counts"]["sends_ok"] > 1000 and found["counts"]["partitions_drained"] == found["counts"]["partitions"]
