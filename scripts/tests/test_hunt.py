@@ -1,5 +1,6 @@
 """Generated schedules, their reduction, and the drafts of findings."""
 
+import itertools
 import json
 import random
 from types import SimpleNamespace
@@ -10,9 +11,11 @@ from test_cli import ordeal
 from ordeal.errors import OrdealError
 from ordeal.hunt import evidence, reductions, schedules, symptoms
 from ordeal.hunt.case import Case
-from ordeal.hunt.shrinking import Shrinker
+from ordeal.hunt.search import Hunt
+from ordeal.hunt.shrinking import Result, Shrinker
 from ordeal.reports import hunt as pages
 from ordeal.situations import catalog, composed, faults
+from ordeal.situations.minimization import minimize
 from ordeal.situations.outcomes import Journal, Violation
 from ordeal.trial import options
 
@@ -64,6 +67,12 @@ def test_a_generated_disk_loss_wipes_one_broker(brokers):
         assert [step.ends for step in steps if step.verb == composed.WIPE] == [False, True]
 
 
+@pytest.mark.parametrize(("controller", "held", "elected"), [(1, 3, 2), (3, 1, 3), (91, 3, 2)])
+def test_a_round_does_not_hold_the_metadata_of_the_controller(controller, held, elected):
+    steps = composed.sparing_controller(composed.parse("hold-metadata n3, elect n2", 3), controller, 3)
+    assert steps == composed.parse(f"hold-metadata n{held}, elect n{elected}", 3)
+
+
 def test_a_round_does_not_run_without_its_faults():
     catalog.check_round("fence n1", 3, faults.BASIC)
     for text in ("hold-metadata n1", "late-fetches"):
@@ -90,6 +99,62 @@ def test_reduction_leaves_exactly_what_the_failure_needs(seed):
     )
 
 
+@pytest.mark.parametrize(
+    ("with_needed", "otherwise", "smallest"),
+    [
+        ([9], [0], "fence n1, elect n2"),
+        ([0, 2], [0], "fence n1, elect n2"),
+        ([9], [3], "fence n1, elect n2"),
+        ([9], [4], "idle"),
+        ([0], [0], None),
+    ],
+    ids=["reliable", "every other run", "much weaker without a step", "no step is needed", "it does not recur"],
+)
+def test_a_round_is_minimized_by_its_number_of_violations(with_needed, otherwise, smallest):
+    counts, failing = {True: itertools.cycle(with_needed), False: itertools.cycle(otherwise)}, [None]
+
+    def violations_of(text):
+        return next(counts[{"fence n1", "elect n2"} <= set(map(str, composed.parse(text, 3)))])
+
+    minimize("kill n3, fence n1, end kill n3, elect n2, end fence n1, elect-back", violations_of, failing.append)
+    assert failing[-1] == smallest
+
+
+def test_the_simulated_rounds_are_valid():
+    rounds = json.loads(schedules.CORPUS.read_text()).values()
+    assert rounds and all(composed.parse(text, 3) for text in rounds)
+
+
+def test_a_finding_has_the_rounds_whose_topics_show_it(tmp_path):
+    journal = Journal(tmp_path, {}, ())
+    for number, (text, violations) in enumerate({"crash": 5, "elect n1": 1, "elect n2": 0, "elect n3": 2}.items()):
+        journal.record_round(text, topic := f"situation.replication.{number}")
+        for _ in range(violations):
+            journal.record_violation("replicas-compared", topic, Violation("lost-write", text), 0, [])
+    (tmp_path / "verdict.json").write_text(json.dumps({"sentence": "", "properties": [], "violations": []}))
+    (tmp_path / "trial.json").write_text(json.dumps({"spec": {}}))
+    assert symptoms.of(tmp_path)["unsafe-commit"]["rounds"] == ["elect n3", "elect n1", "crash"]
+    assert [symptoms.of(tmp_path, text)["unsafe-commit"]["text"] for text in ("", "elect n1")] == ["crash", "elect n1"]
+
+
+@pytest.mark.parametrize(
+    ("minimal", "failing", "is_new"),
+    [
+        (["hold-metadata n1, elect n2"], "hold-records n1 n2, elect n2", True),
+        (["hold-metadata n1, elect n2"], "fence n2, hold-metadata n3", False),
+        (["hold-records n1 n2, elect n2"], "delay-records n3 n1, shuffle", False),
+        (["kill n1"], "fence n1", True),
+        (["kill n1", "elect n1"], "fence n1", False),
+        (["kill n1", None], "fence n1", False),  # the second cause is yet to be minimized
+        (["kill n1"], "pause", False),
+    ],
+)
+def test_a_round_that_lacks_a_needed_kind_of_step_suggests_a_further_cause(tmp_path, minimal, failing, is_new):
+    hunt = Hunt(None, None, 1, ())
+    hunt.results = {text: Result("a", tmp_path, text and Case([], {"rounds": [text]})) for text in minimal}
+    assert hunt._new_in({"findings": {"a": {"rounds": [failing]}}}) == ({"a.2": ("a", failing)} if is_new else {})
+
+
 def test_the_remaining_step_of_a_plan_moves_to_the_start_of_a_short_trial():
     steps = [{"id": f"r{n}", "when": {"time": f"{n * 5000}ms"}, "hold": "3s"} for n in range(1, 12)]
     small = reductions.reduce(Case([], {"steps": steps, "time": "60s"}), lambda case: "r8" in [one["id"] for one in case.get("steps")])
@@ -105,7 +170,7 @@ def test_a_case_that_misses_its_finding_gets_more_time(tmp_path, needed_s, time,
         def _trial(self, candidate, attempt):
             return {"findings": ["a"] * (reductions.time_of(candidate) >= needed_s), "folder": "trial"}
 
-    (shrinker := Scripted(SimpleNamespace(directory=tmp_path), tmp_path, "a", 1, 1, ())).run()
+    (shrinker := Scripted(SimpleNamespace(directory=tmp_path), Result("a", tmp_path), 1, 1, ())).run()
     assert (shrinker.result.case.get("time"), shrinker.result.failed, shrinker.result.trials) == (time, failed, 5)
 
 
@@ -129,7 +194,11 @@ def test_a_known_defect_hides_no_other_finding(tmp_path):
     (tmp_path / "verdict.json").write_text(json.dumps(verdict))
     (tmp_path / "trial.json").write_text(json.dumps({"spec": {}, "crashes": ["n1 exited"]}))
     of_situations = {"producer-snapshot", "duplicate.retried-batches", "duplicate.sequence-wraps"}
-    assert journal.findings == of_situations and set(symptoms.of(tmp_path)) == of_situations | {"duplicate", "lost-write", "broker-crash"}
+    assert journal.findings.keys() == of_situations and set(symptoms.of(tmp_path)) == of_situations | {
+        "duplicate",
+        "lost-write",
+        "broker-crash",
+    }
 
 
 def test_a_draft_shows_the_text_of_brokers_literally(tmp_path):

@@ -1,5 +1,6 @@
 """Which trials have situations, how their outcomes enter the verdict, and the model of a replicated partition."""
 
+import itertools
 import threading
 import time
 from types import SimpleNamespace
@@ -9,9 +10,10 @@ import pytest
 from ordeal.commands import run
 from ordeal.errors import HARNESS, USAGE, OrdealError
 from ordeal.situations import catalog, rounds, settings
-from ordeal.situations.clients.logs import ended_by_repeated_marker
+from ordeal.situations.clients.logs import batch_of, ended_by_repeated_marker
 from ordeal.situations.cluster import Partition, Roles
 from ordeal.situations.outcomes import FILE, Journal, Violation, lost_by_skipped_epoch, served_without_producers
+from ordeal.situations.replication.comparison import check_agreement
 from ordeal.situations.replication.model import PartitionModel
 from ordeal.situations.replication.walk import Subject, Walk
 from ordeal.situations.replication.wire import WireModel
@@ -228,6 +230,36 @@ def test_a_partition_is_checked_further_until_its_log_is_affected(tmp_path):
             raise Violation(violated, "text")
     recorded = [event["property"] for event in situation_verdict.read_events(tmp_path / FILE)[1:]]
     assert recorded == ["unfenced-fetch", "end-offset-regression", "lost-write"]
+
+
+def test_every_round_must_have_its_replicas_compared(tmp_path):
+    journal = Journal(tmp_path, {"replicas-compared": ""}, ())
+    journal.record_reached("replicas-compared")
+    journal.record_end()
+    assert checked(tmp_path)["verdict"] == "pass"
+    journal.record_missed("replicas-compared", "the trial ended")
+    assert checked(tmp_path)["verdict"] == "unknown"
+
+
+@pytest.mark.parametrize(("node", "offset"), list(itertools.product((1, 2, 3), range(3))))
+def test_replicas_may_differ_in_length_but_in_no_record(node, offset):
+    logs = {one: [batch_of({f"v{at}": ""}) | {"BaseOffset": at} for at in range(2 + one)] for one in (1, 2, 3)}
+    for batch in itertools.chain(*logs.values()):
+        batch["Records"][0]["OffsetDelta"] = 0
+    check_agreement("t/0", logs)
+    logs[node][offset]["Records"][0]["Key"] = "other"
+    with pytest.raises(Violation, match=f"at offset {offset}: .*n{node} has other"):
+        check_agreement("t/0", logs)
+
+
+def test_only_the_wiped_broker_may_lose_committed_records():
+    wire = WireModel(PartitionModel(Partition("t", 0), print), reassigned=False)
+    wire.wiped.add(3)
+    response(5, 5)(wire)
+    with pytest.raises(Violation, match="n2 had the committed records"):
+        fetch(0)(wire)
+    wire.wiped.add(2)
+    fetch(0)(wire)
 
 
 def test_incomplete_evidence_never_passes(tmp_path):

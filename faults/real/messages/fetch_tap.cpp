@@ -23,6 +23,11 @@ LeaderEpoch newest_epoch(const std::optional<Slice>& records) {
 
 void FetchTap::received(Side from, ByteView bytes, Instant now) {
   if (!has_frames_) return;
+  if (positions_of_ != topic_->name) {
+    positions_of_ = topic_->name;
+    session_.clear();
+    for (auto& [correlation, request] : pending_) request.positions.clear();
+  }
   route_["t"] = now.time_since_epoch().count();
   Bytes& buffer = incomplete_.at(static_cast<std::size_t>(from));
   std::size_t& unwanted = unwanted_.at(static_cast<std::size_t>(from));

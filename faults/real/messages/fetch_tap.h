@@ -44,6 +44,7 @@ class FetchTap {
   std::array<Bytes, 2> incomplete_;        // by side
   std::array<std::size_t, 2> unwanted_{};  // the remaining bytes of a frame that began before the topic was chosen
   bool has_frames_ = true;
+  std::string positions_of_;                 // the topic, which may be replaced
   Positions session_;                        // an incremental request omits the unchanged partitions
   std::map<std::int32_t, Pending> pending_;  // by correlation id
 };

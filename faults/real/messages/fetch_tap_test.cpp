@@ -59,6 +59,23 @@ TEST_CASE("fetch tap: recording begins with the first frame after the topic is c
   CHECK(link.rows[1]["offset"] == 40);
 }
 
+TEST_CASE("fetch tap: a position in one topic does not apply to the next") {
+  Tapped link;
+  wire::FetchRequest request;
+  request.replica_id = 2;
+  request.topics = {{"t", link.topic.id, {{3, 7, 40, 6}}}};
+  link.send(Side::client, wire::encode_request({1, 12, 1, ""}, request));
+  link.topic.name = "next";
+  request.topics.clear();
+  link.send(Side::client, wire::encode_request({1, 12, 2, ""}, request));
+  wire::FetchResponse response;
+  response.responses = {{"next", link.topic.id, {{3, wire::ErrorCode::none, 38}}}};
+  for (const int correlation : {1, 2}) {
+    link.send(Side::broker, wire::encode_response(correlation, 12, response));
+    CHECK(link.rows.back()["offset"] == 0);
+  }
+}
+
 TEST_CASE("fetch tap: bytes that cannot be decoded are reported") {
   for (const Bytes& bytes : {Bytes{0, 0, 0, 3, 0, 1, 0}, Bytes(20, 0xff)}) {
     Tapped link;

@@ -88,6 +88,6 @@ def load_spec(name: str) -> Spec:
     resolved = folder / "resolved-plan.json"
     drawn = resolved.is_file() and json.loads(resolved.read_text()).get("steps")
     spec.plan_text = resolved.read_text() if drawn else (folder / "plan.yaml").read_text()
-    spec.out, spec.consented, spec.sought_finding, spec.rounds_max = None, False, "", 0
+    spec.out, spec.consented, spec.sought_finding, spec.minimizes_round = None, False, "", False
     spec.target_options.pop("allow_shared", None)
     return spec

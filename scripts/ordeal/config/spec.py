@@ -68,7 +68,7 @@ class Spec:
     accepted_defects: list[str] = field(default_factory=list)
     rounds: list[str] = field(default_factory=list)  # of the situations' faults, if the plan lists them
     sought_finding: str = ""  # the workload ends when a situation has shown it
-    rounds_max: int = 0  # it also ends after this many rounds, unless that is 0
+    minimizes_round: bool = False  # it ends when its only round has been minimized for that finding instead
     repeats_app_steps: bool = False  # until the time is up
 
     @property

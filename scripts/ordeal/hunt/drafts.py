@@ -37,7 +37,10 @@ def write(result: Result, directory: Path) -> Path:
 
     directory.mkdir(parents=True, exist_ok=True)
     run, case = result.run, result.case
-    symptom, trial = symptoms.of(run)[result.name], documents.document(run / "trial.json", config=dict)
+    symptom, trial = (
+        symptoms.of(run, ((case and case.get("rounds")) or [result.round])[0])[result.name],
+        documents.document(run / "trial.json", config=dict),
+    )
     titles = {row["name"]: row.get("title") for row in documents.document(run / "verdict.json")["properties"]} | EXPECTED
     if case:
         (directory / CASE).write_text(case_text(result), encoding="utf-8")
@@ -62,7 +65,7 @@ def write(result: Result, directory: Path) -> Path:
 
 def _procedure(case: Case) -> list[str]:
     steps = [f"The application is taken through the step {name}." for name in case.get("app.steps") or []]
-    for text in (text for text in case.get("rounds") or [] if text != reductions.IDLE):
+    for text in (text for text in case.get("rounds") or [] if text != composed.IDLE):
         steps += [catalog.ROUNDS[text]] if text in catalog.ROUNDS else [step.describe() for step in composed.parse(text, MAX_NODES)]
         steps.append("The remaining faults are healed, and the preferred replicas are elected.")
     for step in case.get("steps") or case.get("script") or []:

@@ -35,7 +35,7 @@ def messages(run: Path, symptom: Row) -> list[Message]:
     timed = [(at, message) for at, step in zip(times, symptom["steps"]) for message in _of_step(step)]
     timed += [(event["t"], Message(f"step: {event['name']}")) for event in symptoms.events_of(run) if event["event"] == "step"]
     if named := PARTITION.search(symptom["text"]):
-        timed += _fetches(run / wire.FILE, int(named[2]))
+        timed += _fetches(wire.file_of(run, named[1]), int(named[2]))
     began = _began_ns(run, symptom)
     before = _condensed([message for at, message in sorted(timed) if began <= at <= symptom["since"]])[-MESSAGES_MAX * 3 // 4 :]
     return (before + _condensed([message for at, message in sorted(timed) if symptom["since"] < at <= symptom["t"]]))[:MESSAGES_MAX]

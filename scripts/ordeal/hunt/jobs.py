@@ -37,8 +37,8 @@ def _quietly(work: Callable[[Site], Row], site: Site) -> Row:
 
 
 def _measure(trial: Trial) -> Row:
-    found = {name: {key: one[key] for key in ("text", "defect", "situation")} for name, one in symptoms.of(trial.folder).items()}
-    return {"findings": found} | symptoms.coverage(trial.folder)
+    found = {name: {key: one[key] for key in ("text", "defect", "situation", "rounds")} for name, one in symptoms.of(trial.folder).items()}
+    return {"findings": found, "smallest_round": symptoms.smallest_round(trial.folder)} | symptoms.coverage(trial.folder)
 
 
 def discard(row: Row) -> None:

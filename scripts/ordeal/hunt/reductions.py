@@ -2,17 +2,16 @@
 
 import functools
 from collections.abc import Callable, Iterator
-from typing import Any, TypeVar
+from typing import Any
 
 from ordeal.arguments import seconds_of
 from ordeal.campaign.documents import Row
 from ordeal.hunt.case import REPETITIONS, Case
 from ordeal.situations import catalog
-from ordeal.situations.composed import END, INSTANT
+from ordeal.situations.composed import IDLE
+from ordeal.situations.minimization import minimal, with_fewer_steps
 
-Item = TypeVar("Item")
 Fails = Callable[[Case], bool]
-IDLE = "idle"
 SHORTEST_S, AFTER_FAULTS_S, FIRST_FAULT_S = 10, 5, 2
 
 
@@ -39,49 +38,24 @@ def guesses(whole: Case, symptom: Row, events: list[Row]) -> Iterator[Case]:
     yield whole
 
 
-def minimal(items: list[Item], holds: Callable[[list[Item]], bool], singly: bool = False) -> list[Item]:
-    """Delta debugging in one pass per size: it removes everything, halves, quarters and so on, beginning at the end."""
-    size = 1 if singly else len(items)
-    while size and items:
-        for end in range(len(items), 0, -size):
-            if holds(fewer := items[: max(0, end - size)] + items[end:]):
-                items = fewer
-        size = size // 2 if size > 5 else int(size > 1)
-    return items
-
-
-def reduce(case: Case, fails: Fails) -> Case:
-    def reduced(items: list[Any], build: Callable[[list[Any]], Case], singly: bool = False) -> Case:
-        left = minimal(items, lambda fewer: (smaller := build(fewer)) != case and fails(smaller), singly)
+def reduce(case: Case, fails: Fails, are_rounds_minimal: bool = False) -> Case:
+    def reduced(items: list[Any], build: Callable[[list[Any]], Case]) -> Case:
+        left = minimal(items, lambda fewer: (smaller := build(fewer)) != case and fails(smaller))
         return case if left == items else build(left)
 
     if names := case.get("situations"):
         names = [one for name in names for one in (catalog.AREAS if name == "all" else [name]) if one != "replication"]
         case = reduced(names, lambda left: case.with_value("situations", left or ["replication"])) if len(names) > 1 else case
     case = reduced(list((case.get("cluster.config") or {}).items()), lambda left: case.with_value("cluster.config", dict(left)))
-    case = reduced(case.get("rounds") or [], lambda left: case.with_value("rounds", left or [IDLE]))
-    for ends in (False, True):  # most steps of a round are needed, so halves would be tried in vain
-        steps = [(number, step.strip()) for number, text in enumerate(case.get("rounds") or []) for step in text.split(",")]
-        chosen = [at for at, (_, step) in enumerate(steps) if step.startswith(f"{END} ") == ends]
-        case = reduced(chosen, functools.partial(_with_round_steps, case, steps, chosen), singly=True)
+    if case.get("rounds") and not are_rounds_minimal:
+        case = reduced(case.get("rounds"), lambda left: case.with_value("rounds", left or [IDLE]))
+        case = case.with_value("rounds", with_fewer_steps(case.get("rounds"), lambda fewer: fails(case.with_value("rounds", fewer))))
     case = reduced(case.get("app.steps") or [], lambda left: case.with_value("app.steps", left) if left else case)
     case = reduced(case.get("script") or [], functools.partial(case.with_value, "script"))
     if case.get("steps") is not None:
         case = reduced(case.get("steps"), functools.partial(_with_plan_steps, case))
         case = earlier if (earlier := _without_lead_time(case)) != case and fails(earlier) else case
     return case
-
-
-def _with_round_steps(case: Case, steps: list[tuple[int, str]], chosen: list[int], left: list[int]) -> Case:
-    """Also drops the end of a step that was removed, and the repetition of one that no longer ends."""
-    rounds: dict[int, list[str]] = {}
-    active: set[tuple[int, str]] = set()
-    for number, step in (one for at, one in enumerate(steps) if at in left or at not in chosen):
-        begin = step.removeprefix(f"{END} ")
-        if step.split()[0] in INSTANT or (step != begin) == ((number, begin) in active):
-            active ^= {(number, begin)}
-            rounds.setdefault(number, []).append(step)
-    return case.with_value("rounds", [", ".join(one) for one in rounds.values()] or [IDLE])
 
 
 def _start_s(step: Row) -> float | None:

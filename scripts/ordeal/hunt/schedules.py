@@ -2,6 +2,7 @@
 
 import contextlib
 import copy
+import json
 import random
 import shutil
 from collections.abc import Collection, Mapping
@@ -28,13 +29,16 @@ FAVORED_AREAS = ("transactions", "offsets", "membership", "share-groups")
 AREAS_OF_LOGS = ("readers", "idempotence", "cleanup", "transactions", "share-groups")
 FAULT_WEIGHTS = {
     "hold-records": 5,
+    "delay-records": 3,
     "hold-fetches": 8,
-    "hold-metadata": 5,
+    "hold-metadata": 3,
     "hold-markers": 1,
     "hold-isr-changes": 1,
     "fence": 1,
     "kill": 0.3,
 }
+CORPUS = Path(__file__).with_name("simulated_rounds.json")  # by the mutation that each round exposes in the simulator
+REPLICATION, SIMULATED = "replication", "simulated"  # themes; without episodes, rounds are several times as fast
 WITHOUT_METADATA = ("hold-metadata", *composed.OF_BROKERS)
 # No value weakens a guarantee.
 SETTINGS = {
@@ -61,12 +65,15 @@ class Schedules:
         self._named = sorted(map(catalog.name_of, rounds.available(spec.nodes, verbs)))
         self._faults = {verb: weight for verb, weight in FAULT_WEIGHTS.items() if faults.MESSAGE in verbs or verb in composed.OF_BROKERS}
         kafka = target if isinstance(target, KafkaBroker) else None
+        if kafka and not kafka.oldest.release.since("2.7"):  # its leaders write the ISR to ZooKeeper themselves
+            self._faults.pop("hold-isr-changes", None)
         known = kafka.oldest.names() if kafka else SETTINGS if spec.target == targets.DEFAULT else ()
         self._settings = [key for key in SETTINGS if key in known and key not in spec.settings]
         self._may_add_controller = bool(kafka and kafka.mode == KRAFT and "metadata_nodes" not in spec.target_options)
         self._has_metadata_nodes = bool(target.metadata_nodes())
         may_wipe = {faults.AMNESIA, faults.MESSAGE} <= set(verbs) and (self._may_add_controller or self._has_metadata_nodes)
-        self._themes = ["", *(_themes(kafka, may_wipe) if kafka and spec.nodes > 2 else ())]
+        themes = [REPLICATION, *(_themes(kafka, may_wipe) if kafka else ()), *[SIMULATED] * (faults.MESSAGE in verbs)]
+        self._themes = ["", *themes * (spec.nodes > 2)]
         self._clients = _clients(spec, kafka) if options.without(arguments, *OF_CLIENTS) == arguments else [{}]
 
     def generate(self, seed: int, number: int, exhausted: Collection[str]) -> Case:
@@ -82,7 +89,7 @@ class Schedules:
             "cluster": {"config": varied | ({theme: "true"} if theme == TIERED_STORAGE else {})},
             "workload": WORKLOAD | (chance.choice(self._clients) if number else {}),
             "situations": names,
-            "rounds": [self._round(chance, theme, absent_max) for _ in range(ROUNDS)],
+            "rounds": _simulated(chance) if theme == SIMULATED else [self._round(chance, theme, absent_max) for _ in range(ROUNDS)],
             **({"loss": "any"} if theme == composed.WIPE else {}),
         }
         return Case([*self._arguments, *controller], document).lasting(self._time_s)
@@ -90,9 +97,15 @@ class Schedules:
     def _round(self, chance: random.Random, theme: str, absent_max: int) -> str:
         if theme == composed.WIPE:
             return compose_disk_loss(chance, self._brokers)
-        if self._brokers > 2 and chance.random() < COMPOSED_SHARE:
-            return f"{theme}, " * (theme in composed.VERBS) + compose(chance, self._brokers, self._faults, absent_max)
+        if theme == REPLICATION or (self._brokers > 2 and chance.random() < COMPOSED_SHARE):
+            weights = {verb: weight for verb, weight in self._faults.items() if (verb, theme) != ("hold-markers", REPLICATION)}
+            return f"{theme}, " * (theme in composed.VERBS) + compose(chance, self._brokers, weights, absent_max, theme != REPLICATION)
         return chance.choice(self._named)
+
+
+def _simulated(chance: random.Random) -> list[str]:
+    found = sorted(set(json.loads(CORPUS.read_text()).values()))
+    return chance.sample(found, len(found))
 
 
 def _themes(kafka: KafkaBroker, may_wipe: bool) -> list[str]:
@@ -118,10 +131,10 @@ def _clients(spec: Spec, kafka: KafkaBroker | None) -> list[Row]:
 
 
 def _situations(chance: random.Random, theme: str, exhausted: Collection[str]) -> list[str]:
-    areas = [area for area in catalog.AREAS if area != "replication" and not (theme and area == "probes")]
+    areas = [area for area in catalog.AREAS if area != REPLICATION and not (theme and area == "probes")]
     favored = AREAS_OF_LOGS if theme == TIERED_STORAGE else FAVORED_AREAS
-    areas = [area for area in areas if theme != composed.WIPE and chance.random() < (0.5 if area in favored else 0.25)]
-    return [name for area in areas for name in catalog.AREAS[area] if name not in exhausted or chance.random() < 0.2] or ["replication"]
+    areas = [area for area in areas if theme not in (composed.WIPE, REPLICATION) and chance.random() < (0.5 if area in favored else 0.25)]
+    return [name for area in areas for name in catalog.AREAS[area] if name not in exhausted or chance.random() < 0.2] or [REPLICATION]
 
 
 def compose_disk_loss(chance: random.Random, brokers: int) -> str:
@@ -138,12 +151,12 @@ def compose_disk_loss(chance: random.Random, brokers: int) -> str:
     return ", ".join(map(str, steps))
 
 
-def compose(chance: random.Random, brokers: int, weights: Mapping[str, float], absent_max: int) -> str:
+def compose(chance: random.Random, brokers: int, weights: Mapping[str, float], absent_max: int, has_episodes: bool = True) -> str:
     """Faults around one leader make the replicas differ. Leadership moves away and often back. Further faults then delay the
     replicas' reconciliation while the first ones end, and another election follows.
     """
     leader, *others = chance.sample(range(1, brokers + 1), brokers)
-    moves_coordinators, active = chance.random() < 0.25, list[Step]()
+    moves_coordinators, active = has_episodes and chance.random() < 0.25, list[Step]()
     steps = [Step("shuffle")] * (chance.random() < 0.25)
 
     def elect(node: int = 0) -> None:
@@ -162,13 +175,22 @@ def compose(chance: random.Random, brokers: int, weights: Mapping[str, float], a
         active.append(step)
         return step
 
-    elect(leader)
+    if has_one_leader := moves_coordinators or chance.random() < 0.2:  # otherwise, the faults meet each broker in every role
+        elect(leader)
     early = [step for _ in range(chance.randint(2, 4)) if (step := begin([one for one in weights if one != "hold-fetches"]))]
+    for reverse in [one._replace(nodes=one.nodes[::-1]) for one in early]:  # a link often fails in both directions
+        if reverse not in active and chance.random() < 0.4:
+            for found in (steps, active, early):
+                found.append(reverse)
+    if "hold-fetches" in weights and chance.random() < 0.4:
+        begin(["hold-fetches"])
     elect()
     for _ in range(chance.randint(1, 2)):
         begin([one for one in weights if one != "hold-metadata"])
-    if chance.random() < 0.7:
+    if (returns := chance.random() < 0.7) and has_one_leader:
         elect(leader)
+    elif returns:
+        steps.append(Step("elect-back"))
     for step in chance.sample(early, len(early)):
         active.remove(step)
         steps.append(step._replace(ends=True))

@@ -12,12 +12,13 @@ from ordeal.campaign.jobs import Job
 from ordeal.campaign.runner import Runner
 from ordeal.config.spec import Spec
 from ordeal.errors import HARNESS, PASS, OrdealError
-from ordeal.hunt import drafts, jobs
+from ordeal.hunt import causes, drafts, jobs
 from ordeal.hunt.shrinking import Result, Shrinker
 from ordeal.terminal import count, seconds
 
 KEY = "trial-"
 REDUCE_S = 600  # per finding
+CAUSES_MAX = 3  # per property and situation
 FAILURES_IN_A_ROW = 3
 SpecOf = Callable[[int, set[str]], Spec]  # from the number of the trial, and the situations that have shown a finding
 
@@ -57,20 +58,20 @@ class Hunt:
 
     def findings(self) -> list[Row]:
         """Unknown findings come first."""
-        seen, causes = Counter(name for row in self.rows.values() for name in row.get("findings", ())), self._causes()
+        seen, shown_by = Counter(name for row in self.rows.values() for name in row.get("findings", ())), self._shown_by()
         found = [
-            first | drafts.summary(self.results[name]) | {"seen": seen[name], "with": causes.get(name)}
+            first | drafts.summary(self.results[name]) | {"name": name, "seen": seen[self.results[name].name], "with": shown_by.get(name)}
             for name, first in self.first.items()
         ]
         return sorted(found, key=lambda one: (bool(one["defect"]), bool(one["with"])))
 
-    def _causes(self) -> dict[str, str]:
+    def _shown_by(self) -> dict[str, str]:
         """Maps a finding to another one, whose minimal case shows it too."""
         return {other: name for name in sorted(self._shrunk) for other in self.results[name].also if other not in self._shrunk}
 
     def _due(self) -> str | None:
         """The search gets at least as much time as the minimization."""
-        done = self._shrunk | self._causes().keys()
+        done = self._shrunk | self._shown_by().keys()
         waiting = (name for name, first in self.first.items() if not first["defect"] and name not in done)
         return None if self._has_trials_left and self._shrinking_s > self.search_s else next(waiting, None)
 
@@ -85,7 +86,7 @@ class Hunt:
     def _refine(self, row: Row) -> None:
         """Only a trial that shows something new stays on disk."""
         row["states"] = sorted(set(row.get("states", ())) - self.states)
-        is_new = row.get("findings", {}).keys() - self.first.keys() or (row["exit"] != PASS and findings.name_of(row) not in self._reasons)
+        is_new = self._new_in(row) or (row["exit"] != PASS and findings.name_of(row) not in self._reasons)
         if not is_new:
             jobs.discard(row)
 
@@ -95,13 +96,24 @@ class Hunt:
         self._reasons.add(findings.name_of(row))
         self._register(row)
 
-    def _register(self, row: Row) -> None:
+    def _new_in(self, row: Row) -> dict[str, tuple[str, str]]:
+        """Maps each new finding to its name in the trial. A further cause gets a number, and also has the round that suggests it."""
+        found = {}
         for name, one in row.get("findings", {}).items():
-            if name not in self.first and row.get("folder"):
-                self.first[name] = one | {"seed": row["seed"], "after_s": round(self.search_s)}
-                run = self._runner.directory / Path(row["folder"]).name
-                self.results[name] = Result(name, run, status="known defect" if one["defect"] else "not minimized")
-                self._publish(name)
+            earlier = [result for result in self.results.values() if result.name == name]
+            minimal = [rounds for result in earlier if result.case and (rounds := result.case.get("rounds"))]
+            if not earlier:
+                found[name] = (name, "")
+            elif len(minimal) == len(earlier) < CAUSES_MAX and (text := causes.unexplained(one["rounds"], minimal)):
+                found[f"{name}.{len(earlier) + 1}"] = (name, text)
+        return found
+
+    def _register(self, row: Row) -> None:
+        for key, (name, text) in self._new_in(row).items() if row.get("folder") else ():
+            first = self.first[key] = row["findings"][name] | {"seed": row["seed"], "after_s": round(self.search_s)}
+            run = self._runner.directory / Path(row["folder"]).name
+            self.results[key] = Result(name, run, status="known defect" if first["defect"] else "not minimized", round=text)
+            self._publish(key)
 
     def _show(self, row: Row) -> None:
         outcome = ", ".join(row.get("findings", ())) or row.get("error") or row.get("sentence") or "no finding"
@@ -109,14 +121,16 @@ class Hunt:
         self._runner.terminal.phase(row["job"], " · ".join(parts))
 
     def _shrink(self, name: str) -> None:
-        shrinker = Shrinker(self._runner, self.results[name].run, name, self.first[name]["seed"], REDUCE_S, self._consent)
+        shrinker = Shrinker(self._runner, self.results[name], self.first[name]["seed"], REDUCE_S, self._consent)
         self.results[name] = shrinker.result
         self._shrunk.add(name)
         shrinker.run()
         self._shrinking_s += shrinker.spent_s
         self._publish(name)
-        for row in shrinker.rows_of_target():
+        for row in self.rows.values():
             self._register(row)
+        for row in shrinker.rows_of_target():  # a candidate that was too unreliable to keep suggests no further cause
+            self._register(row | {"findings": {key: one for key, one in row.get("findings", {}).items() if key not in self.first}})
 
     def _publish(self, name: str) -> None:
         page = drafts.write(self.results[name], self._runner.directory / "findings" / name)

@@ -18,7 +18,9 @@ from ordeal.terminal import count, seconds
 
 TRIALS, RELIABLE = 5, 4
 ATTEMPTS_OF_WHOLE = 2
-CYCLES = 2  # through the rounds of a candidate, if no episode needs more time
+ROUNDS_TRIED = 2  # of those that have shown the finding
+MINIMIZING_S = 360  # for one round
+LONGEST_S = 600  # to which a case is extended
 FIRST_NEW_SEED = 100  # the rate is measured with other seeds than those that selected the case
 
 
@@ -36,6 +38,7 @@ class Result:
     trials: int = 0
     also: list[str] = dataclasses.field(default_factory=list)  # the findings of most of the failing trials
     control: str = ""
+    round: str = ""  # the one to minimize, if others have shown the same finding for another cause
 
     def summary(self) -> str:
         size = f"{count(reductions.size_of(self.case), 'step')}" if self.case else ""
@@ -43,9 +46,10 @@ class Result:
 
 
 class Shrinker:
-    def __init__(self, runner: Runner, run: Path, name: str, seed: int, reduce_s: float, consent: Sequence[str]):
-        self.result = Result(name, run, status="unfinished")
-        self._runner, self._origin, self._name, self._seed, self._consent = runner, run, name, seed, consent
+    def __init__(self, runner: Runner, found: Result, seed: int, reduce_s: float, consent: Sequence[str]):
+        self.result = dataclasses.replace(found, status="unfinished")
+        self._runner, self._origin, self._name, self._seed, self._consent = runner, found.run, found.name, seed, consent
+        self._smallest_round: Row = {}
         self._reduce_s, self._attempts = reduce_s, 1
         self._rows: dict[str, Row] = {}
 
@@ -63,11 +67,15 @@ class Shrinker:
                 self.result.status = f"not reproduced in {count(len(self._rows), 'trial')}"
                 return
             self._reduce_s += self.spent_s
-            small = reductions.reduce(confirmed, lambda one: self.spent_s < self._reduce_s and self._fails(one, self._attempts))
-            status = "minimized" if self.spent_s < self._reduce_s else "partly minimized"
+            small = reductions.reduce(
+                confirmed, lambda one: self.spent_s < self._reduce_s and self._fails(one, self._attempts), bool(self._smallest_round)
+            )
+            status = "minimized" if self.spent_s < self._reduce_s and self._smallest_round.get("is_minimal", True) else "partly minimized"
             if small.get("rounds"):  # a trial ends at the finding, so more time costs little
-                if not self._measure(small.lasting(2 * reductions.time_of(small)), may_give_up=True):
-                    self._measure(small.lasting(8 * reductions.time_of(small)), may_give_up=False)
+                time_s = reductions.time_of(small)
+                longer, longest = (small.lasting(max(time_s, min(factor * time_s, LONGEST_S))) for factor in (2, 8))
+                if not self._measure(longer, may_give_up=True):
+                    self._measure(longest, may_give_up=False)
             elif not self._measure(small, may_give_up=small != confirmed):
                 self._measure(confirmed, may_give_up=False)
                 status = "reproduced, but a smaller case was unreliable"
@@ -75,8 +83,13 @@ class Shrinker:
             self._run_control()
 
     def _confirm(self) -> Case | None:
-        symptom = symptoms.of(self._origin)[self._name]
+        symptom = symptoms.of(self._origin, self.result.round)[self._name]
         whole = case.of_trial(self._origin, bool(symptom["situation"]))
+        for text in [self.result.round] if self.result.round else symptom["rounds"][:ROUNDS_TRIED]:
+            if found := self._minimize_round(whole.with_value("situations", ["replication"]).with_value("rounds", [text])):
+                return found
+        if self.result.round:  # the whole trial would show the other cause
+            return None
         *smaller, whole = reductions.guesses(whole, symptom, symptoms.events_of(self._origin))
         if found := next((one for one in smaller if self._fails(one, 1)), None):
             return found
@@ -86,6 +99,18 @@ class Shrinker:
         if all(row["exit"] == HARNESS for row in self._rows.values()):
             raise OrdealError(f"no trial could repeat {self._name}: {next(iter(self._rows.values())).get('error')}")
         return None
+
+    def _minimize_round(self, alone: Case) -> Case | None:
+        """One fresh cluster repeats the round, and then runs all of its candidates."""
+        row = self._trial(alone.lasting(MINIMIZING_S), 0, minimizes_round=True)
+        if not (smallest := row.get("smallest_round")):
+            return None
+        self._smallest_round = smallest
+        self._adopt(alone.with_value("rounds", [smallest["text"]]).lasting(reductions.SHORTEST_S + 1.5 * smallest["took_s"]), row)
+        return self.result.case
+
+    def _adopt(self, failing: Case, row: Row) -> None:
+        self.result.case, self.result.run = failing, self._runner.directory / Path(row["folder"]).name
 
     def _fails(self, candidate: Case, attempts: int) -> bool:
         try:
@@ -98,7 +123,7 @@ class Shrinker:
 
     def _shows(self, candidate: Case, attempt: int) -> bool:
         if shown := self._name in (row := self._trial(candidate, attempt)).get("findings", ()):
-            self.result.case, self.result.run = candidate, self._runner.directory / Path(row["folder"]).name
+            self._adopt(candidate, row)
         return shown
 
     def _measure(self, candidate: Case, may_give_up: bool) -> bool:
@@ -126,7 +151,7 @@ class Shrinker:
             else:
                 self.result.control = ": ".join(filter(None, [OUTCOME_WORDS[row["exit"]], row.get("sentence") or row.get("error")]))
 
-    def _trial(self, candidate: Case, attempt: int, is_control: bool = False) -> Row:
+    def _trial(self, candidate: Case, attempt: int, is_control: bool = False, minimizes_round: bool = False) -> Row:
         def refine(row: Row) -> None:
             row.update(states=[], is_control=is_control)
             if row.get("findings"):
@@ -137,14 +162,14 @@ class Shrinker:
             label = "control" if is_control else "measure" if attempt >= FIRST_NEW_SEED else "shrink"
             self._runner.terminal.phase(label, f"{count(reductions.size_of(candidate), 'step')} · {seconds(row['took_s'])} · {outcome}")
 
-        if (key := f"{confinement.directory_name(self._name)}-{candidate.digest}-{attempt}") not in self._rows:
+        if (
+            key := f"{confinement.directory_name(self._name)}-{candidate.digest}-{'steps' if minimizes_round else attempt}"
+        ) not in self._rows:
             consent = () if is_control else self._consent
             spec = dataclasses.replace(candidate, arguments=[*candidate.arguments, *consent]).spec(
                 self._runner.directory, self._seed + attempt
             )
-            spec.sought_finding = self._name
-            if self.result.case and attempt < FIRST_NEW_SEED and not is_control and spec.situations == ["replication"]:
-                spec.rounds_max = CYCLES * len(spec.rounds)
+            spec.sought_finding, spec.minimizes_round = self._name, minimizes_round
             for row in self._runner.run([jobs.job_of(key, spec)], trials=True, refine=refine):
                 self._rows[key] = row
         if key not in self._rows:

@@ -10,7 +10,7 @@ from ordeal.campaign import documents, ledger
 from ordeal.campaign.runner import Runner
 from ordeal.errors import PASS, UNKNOWN, VIOLATION, meant, usage
 from ordeal.hunt import case, drafts, symptoms
-from ordeal.hunt.shrinking import Shrinker
+from ordeal.hunt.shrinking import Result, Shrinker
 from ordeal.reports.files import unlinked
 from ordeal.terminal import Terminal
 from ordeal.toolchain import build
@@ -36,7 +36,7 @@ def shrink(run: Path, out: Path, budget_s: float, arguments: argparse.Namespace,
     )
     runner = Runner(own, argparse.Namespace(jobs=1, max_time=budget_s, cluster=None), terminal)
     seed = documents.document(run / "trial.json", seed=int)["seed"]
-    (shrinker := Shrinker(runner, run, name, seed, budget_s / 2, ["--yes"] * arguments.yes)).run()
+    (shrinker := Shrinker(runner, Result(name, run), seed, budget_s / 2, ["--yes"] * arguments.yes)).run()
     is_unfinished, result = own.close(is_finished=not runner.is_cut_short), shrinker.result
     page = drafts.write(result, runner.directory)
     terminal.lines([f"{name}: {result.summary()}", *[f"on Ordeal's broker: {result.control}"] * bool(result.control)])

@@ -5,7 +5,7 @@ from collections.abc import Callable, Collection, Iterable
 from ordeal.situations import composed, faults, probes, rounds
 from ordeal.situations.episode import TOPIC_PREFIX, Episode
 from ordeal.situations.episodes import cleanup, idempotence, membership, offsets, readers, share_groups, topics, transactions
-from ordeal.situations.replication import model
+from ordeal.situations.replication import model, wire
 
 _AREAS = {"readers": readers, "idempotence": idempotence, "cleanup": cleanup, "transactions": transactions, "offsets": offsets,
           "membership": membership, "share-groups": share_groups, "topics": topics}  # fmt: skip
@@ -26,7 +26,7 @@ ROUNDS = {name_of(one): str(one.__doc__) for one in rounds.ALL}
 STEPS = {" ".join([verb, *"XY"[: composed.ARITY[verb]]]): str(one.__doc__) for verb, one in composed.VERBS.items()}
 FAULTS = faults.ALL
 PREFIXES = (TOPIC_PREFIX, probes.PREFIX, "probe.")  # of all their topics, groups and transactional ids
-RECREATED = [f"{TOPIC_PREFIX}{name}." for name in AREAS["topics"]]  # the prefixes of topics whose leader epochs begin again
+DELETED = [f"{wire.TOPIC}.", *(f"{TOPIC_PREFIX}{name}." for name in AREAS["topics"])]  # the prefixes of topics that do not last
 NAMES = ("all", *AREAS, *DESCRIPTIONS)
 
 

@@ -20,6 +20,7 @@ from ordeal.situations.zookeeper_elections import ZooKeeperElections
 
 TIMEOUT_S = 20  # longer than any pause, so that a request is almost never left in flight
 METADATA_AGE_S = 0.03
+NO_TOPIC_ID = "A" * 22
 LEADER_AND_ISR = 4  # an API key
 # Later versions replace topic names by ids, batch their keys, or select version 2 of the transaction protocol.
 NEWEST = {"Produce": 11, "Fetch": 12, "OffsetCommit": 9, "OffsetFetch": 7, "FindCoordinator": 3, "AddPartitionsToTxn": 3, "EndTxn": 4,
@@ -189,7 +190,7 @@ class Cluster:
     def forget_topic(self, topic: str) -> None:
         """The topic was deleted, but an absent broker may still list it."""
         with self._lock:
-            self._deleted_ids.add(self.topic_ids.pop(topic))
+            self._deleted_ids |= {self.topic_ids.pop(topic)} - {"", NO_TOPIC_ID}
             del self._topics[topic]
 
     def metadata(self, node: int, topic: str) -> dict[int, Roles]:

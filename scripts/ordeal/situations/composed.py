@@ -16,7 +16,7 @@ from ordeal.situations.faults import AMNESIA, messages, of_processes
 from ordeal.situations.rounds import Rounds
 
 Lasting = contextlib.AbstractContextManager[None]
-END, MOVE_LOGS, RAISE_FEATURE, WIPE = "end", "move-logs", "raise-feature", "wipe"
+END, IDLE, MOVE_LOGS, RAISE_FEATURE, WIPE = "end", "idle", "move-logs", "raise-feature", "wipe"
 STEP_S, ELECTION_S, MOVE_S = 0.3, 1, 0.05
 INTERNAL_TOPICS = ("__consumer_offsets", "__transaction_state", "__share_group_state")
 
@@ -39,12 +39,14 @@ class ComposedRounds(Rounds):
     def compose(self, steps: Sequence[Step], on_step: Callable[[str], None]) -> None:
         """Steps that are still in effect end in reverse order."""
         active: dict[Step, contextlib.ExitStack] = {}
-        self._walk.random_leaders = "none"
+        self.walk.random_leaders = "none"
+        self._first_leaders = {at: self._cluster.roles(at, refresh=False).leader for at in self._partitions()}
         if self._cluster.effects[RAISE_FEATURE]:
             self._learn_features()
         with self._cluster.failing(), contextlib.ExitStack() as remaining:
-            for step in steps:
+            for step in sparing_controller(steps, self._cluster.active_controller(), len(self._cluster.nodes)):
                 on_step(str(step))
+                self._cluster.effects[step.verb] += 0
                 if step.ends:
                     active.pop(step._replace(ends=False)).close()
                 elif lasting := VERBS[step.verb](self, *step.nodes):
@@ -58,16 +60,20 @@ class ComposedRounds(Rounds):
 
     def elect(self, node: int) -> None:
         """X is elected in each partition of the situations in which it is in sync."""
-        self._cluster.effects["elect"] += self._elect([node], self._partitions())
+        self._cluster.effects["elect"] += self._elect({at: [node] for at in self._partitions()})
 
     def elect_others(self) -> None:
         """A random in-sync follower is elected in each partition of the situations."""
-        self._cluster.effects["elect-others"] += self._elect(self._cluster.nodes, self._partitions())
+        self._cluster.effects["elect-others"] += self._elect(dict.fromkeys(self._partitions(), self._cluster.nodes))
+
+    def elect_back(self) -> None:
+        """Each partition of the situations gets back the leader with which it began the round, if that is in sync."""
+        self._cluster.effects["elect-back"] += self._elect({at: [node] for at, node in self._first_leaders.items()})
 
     def elect_coordinator(self, node: int) -> None:
         """X is elected in each partition of the internal topics in which it is in sync."""
         internal = [Partition(topic, number) for topic in INTERNAL_TOPICS for number in self._cluster.partitions(topic)]
-        self._cluster.effects["elect-coordinator"] += self._elect([node], internal)
+        self._cluster.effects["elect-coordinator"] += self._elect({at: [node] for at in internal})
 
     def raise_feature(self) -> None:
         """A random feature is raised to a higher level. For this step, Apache Kafka 4 starts with the levels of 3.9."""
@@ -87,12 +93,12 @@ class ComposedRounds(Rounds):
         self._cluster.features = self._cluster.features | applied  # a new object, because episodes are reading the old one
 
     def _partitions(self) -> list[Partition]:
-        return [*(subject.model.at for subject in self._walk.subjects), *set().union(*self._cluster.in_use.copy().values())]
+        return [*(subject.model.at for subject in self.walk.subjects), *set().union(*self._cluster.in_use.copy().values())]
 
-    def _elect(self, nodes: list[int], partitions: list[Partition]) -> int:
+    def _elect(self, candidates: dict[Partition, list[int]]) -> int:
         """Returns the number of new leaders."""
         cluster, leaders = self._cluster, {}
-        for at in partitions if cluster.elects else ():
+        for at, nodes in candidates.items() if cluster.elects else ():
             roles = cluster.roles(at, refresh=not at.number)
             if followers := [node for node in nodes if node in roles.isr and node != roles.leader]:
                 leaders[at] = self._random.choice(followers)
@@ -104,16 +110,16 @@ class ComposedRounds(Rounds):
     @contextlib.contextmanager
     def shuffle(self) -> Iterator[None]:
         """Random in-sync replicas are elected, and some partitions are reassigned."""
-        before = {subject: subject.model.roles.leader for subject in self._walk.subjects}
-        self._walk.random_leaders = "any"
+        before = {subject: subject.model.roles.leader for subject in self.walk.subjects}
+        self.walk.random_leaders = "any"
         yield
-        self._walk.random_leaders = "none"
+        self.walk.random_leaders = "none"
         self._cluster.effects["shuffle"] += sum(subject.model.roles.leader != leader for subject, leader in before.items())
 
     @contextlib.contextmanager
     def move_logs(self) -> Iterator[None]:
         """Random replicas keep moving between the log directories of their brokers. Apache Kafka gets two for this step."""
-        moving = self._walk.episode.in_background(functools.partial(self._move_logs, ended := threading.Event()))
+        moving = self.walk.episode.in_background(functools.partial(self._move_logs, ended := threading.Event()))
         try:
             yield
         finally:
@@ -121,7 +127,7 @@ class ComposedRounds(Rounds):
             moving.result()
 
     def _move_logs(self, ended: threading.Event) -> None:
-        cluster, chance = self._cluster, self._walk.episode.random
+        cluster, chance = self._cluster, self.walk.episode.random
         while not ended.wait(MOVE_S):
             at = chance.choice(self._partitions())
             topics = [{"Topic": at.topic, "Partitions": [at.number]}]
@@ -131,6 +137,10 @@ class ComposedRounds(Rounds):
                 move = {"Path": directory["LogDir"], "Topics": [{"Name": at.topic, "Partitions": [at.number]}]}
                 error = first_error(cluster.call(node, "AlterReplicaLogDirs", {"Dirs": [move]}))
                 cluster.effects[MOVE_LOGS] += not error and not any(topic["Partitions"] for topic in directory["Topics"])
+
+    def delay_records(self, leader: int, follower: int) -> Lasting:
+        """Each fetch response of the leader X takes the time of two steps to reach the follower Y."""
+        return self._faults(self._late("Fetch", [leader], [follower], round(2000 * STEP_S), reply=True))
 
     def hold_records(self, leader: int, follower: int) -> Lasting:
         """The fetch responses of the leader X do not reach the follower Y."""
@@ -172,20 +182,26 @@ class ComposedRounds(Rounds):
     @contextlib.contextmanager
     def wipe(self, node: int) -> Iterator[None]:
         """X loses power and its disk, and stays down."""
-        for subject in self._walk.subjects:
-            subject.wire.may_lose_log = True
+        for subject in self.walk.subjects:
+            subject.wire.wiped.add(node)
         with self._cluster.failing(node), self._faults(of_processes(AMNESIA, f"n{node}")):
             yield
 
 
-INSTANT = ("idle", "elect", "elect-others", "elect-coordinator", RAISE_FEATURE)
+INSTANT = (IDLE, "elect", "elect-others", "elect-back", "elect-coordinator", RAISE_FEATURE)
 WITHOUT_FAULT = (*INSTANT, "shuffle", MOVE_LOGS)
-OF_MESSAGES = ("hold-records", "hold-fetches", "hold-markers", "hold-isr-changes", "hold-metadata")
+OF_MESSAGES = ("delay-records", "hold-records", "hold-fetches", "hold-markers", "hold-isr-changes", "hold-metadata")
 OF_BROKERS = ("fence", "kill")
 VERBS: dict[str, Callable[..., Any]] = {
     verb: getattr(ComposedRounds, verb.replace("-", "_")) for verb in (*WITHOUT_FAULT, *OF_MESSAGES, *OF_BROKERS, WIPE)
 }
 ARITY = {verb: len(inspect.signature(method).parameters) - 1 for verb, method in VERBS.items()}
+
+
+def sparing_controller(steps: Sequence[Step], controller: int, brokers: int) -> Sequence[Step]:
+    """Rotates the brokers' numbers if necessary, because the controller's own metadata cannot be held."""
+    rotations = ([one._replace(nodes=tuple((node + by - 1) % brokers + 1 for node in one.nodes)) for one in steps] for by in range(brokers))
+    return next((rotated for rotated in rotations if Step("hold-metadata", (controller,)) not in rotated), steps)
 
 
 def verbs_of(rounds: Sequence[str]) -> set[str]:

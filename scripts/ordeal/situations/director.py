@@ -7,59 +7,68 @@ import random
 import threading
 import time
 from collections import Counter
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 
 from ordeal.kafka.primitives import Malformed
 from ordeal.situations import catalog, composed, guest
 from ordeal.situations.cluster import Cluster
+from ordeal.situations.composed import ComposedRounds
 from ordeal.situations.episode import ELECTION, OFFLOAD, QUIET, RESTART, STALL_S, TOPIC_PREFIX, Episode
 from ordeal.situations.faults import MESSAGE, Injector
+from ordeal.situations.minimization import minimize
 from ordeal.situations.outcomes import Journal, NoRace, NotReached, Unsupported, Violation
 from ordeal.situations.replication import wire
+from ordeal.situations.replication.comparison import Comparison
 from ordeal.situations.replication.inspection import Inspection
-from ordeal.situations.replication.walk import WRITERS, Walk
+from ordeal.situations.replication.walk import COMPARED, WRITERS, Walk
 from ordeal.situations.rounds import Rounds, TimeIsUp
 
 SERVED_SHARE = 0.6  # of the time, at least, the workload's writes are acknowledged
 CALM_START_S = 4  # in which most episodes complete once
 REST_MAX_S = 5
+COMPARISON_S, STALLED_MAX = 1.5, 3  # a listed round waits no longer for its comparison, and not for this many partitions
 TOPICS_MAX = 30  # per situation
 
 
 class Director:
-    def __init__(self, cluster: Cluster, journal: Journal, seed: int, schedule: Sequence[str] = ()):
-        """The rounds of a schedule run in its order, again and again."""
-        self._schedule, self._verbs = schedule, composed.verbs_of(schedule)
+    def __init__(self, cluster: Cluster, journal: Journal, seed: int, schedule: Sequence[str] = (), minimized_finding: str = ""):
+        """The rounds of a schedule run in its order, again and again. For a `minimized_finding`, its only round is reduced instead."""
+        assert not minimized_finding or len(schedule) == 1
+        self._schedule, self._verbs, self._minimized_finding = schedule, composed.verbs_of(schedule), minimized_finding
         self.round = ""
+        self.is_minimized = False
         self.served_share = 1.0  # the trial updates it
         self._cluster, self._journal, self._seed = cluster, journal, seed
-        self._walk: Walk | None = None
-        self._faulting: list[threading.Thread] = []
-        self._finishing: list[threading.Thread] = []
+        self._topics = (f"{wire.TOPIC}.{number}" for number in itertools.count(1))
+        self._is_faulting = self._is_healed = False
+        self._threads: list[threading.Thread] = []
         self._recovered = threading.Event()
         self._error: Exception | None = None
 
     def start(self, situations: Collection[str], injector: Injector, servers: list[int]) -> None:
         if not self._cluster.guest_prefix:
-            self._faulting.append(self._thread(self._inject, injector, servers))
-        self._finishing += [self._thread(self._pursue, name) for name in situations if name in catalog.EPISODES]
+            self._threads.append(self._thread(self._inject, ComposedRounds(injector, self._cluster, self._seed, servers)))
+        self._threads += [self._thread(self._pursue, name) for name in situations if name in catalog.EPISODES]
 
     def stop_faults(self) -> bool:
         """Returns true once every fault is healed."""
         self._cluster.faults_over.set()
-        return not self._walk or self._have_ended(self._faulting)
+        self._is_healed |= not self._is_faulting  # a round that begins now injects nothing
+        self.check()
+        return self._is_healed
 
     def begin_last_checks(self, healthy: bool) -> None:
         if healthy:
             self._cluster.calm_since = time.monotonic()
-            self._finishing.append(self._thread(self._compare_replicas))
         else:
             self._cluster.closed.set()
         self._recovered.set()
 
     def has_ended(self) -> bool:
         """Whether every episode has ended, and the replicas have been compared."""
-        return self._have_ended(self._finishing)
+        ended = not any(thread.is_alive() for thread in self._threads)
+        self.check()
+        return ended
 
     def close(self) -> None:
         self._cluster.faults_over.set()
@@ -71,12 +80,7 @@ class Director:
         if self._error:
             raise self._error
 
-    def _have_ended(self, threads: list[threading.Thread]) -> bool:
-        ended = not any(thread.is_alive() for thread in threads)
-        self.check()
-        return ended
-
-    def _thread(self, work: Callable[..., None], *arguments: object) -> threading.Thread:
+    def _thread(self, work: Callable[..., object], *arguments: object) -> threading.Thread:
         def run() -> None:
             try:
                 work(*arguments)
@@ -138,48 +142,97 @@ class Director:
         self._journal.record_reached(situation, variation)
         return None
 
-    def _compare_replicas(self) -> None:
-        if self._walk:
-            self._attempt("replicas-compared", self._walk.episode, self._walk.compare_replicas)
+    def _inject(self, rounds: ComposedRounds) -> None:
+        with contextlib.suppress(TimeIsUp):
+            if not self._schedule:
+                self._walk(rounds, wire.TOPIC, CALM_START_S, self._choose_rounds(rounds))
+            elif self._minimized_finding:
+                minimize(
+                    self._schedule[0], lambda text: self._run_listed(rounds, text)[self._minimized_finding], self._journal.record_failing
+                )
+                self._journal.record_minimized()
+                self.is_minimized = True
+            else:
+                for text in itertools.cycle(self._schedule):
+                    self._run_listed(rounds, text)
 
-    def _inject(self, injector: Injector, servers: list[int]) -> None:
+    def _run_listed(self, rounds: ComposedRounds, text: str) -> Counter[str]:
+        """Returns the findings of one round. It has a new topic, so it does the same in any schedule, and hides nothing from the next."""
+        before, topic = self._journal.findings.copy(), next(self._topics)
+        comparison = self._walk(rounds, topic, composed.STEP_S, [text])
+        comparison.join(COMPARISON_S * self._cluster.time_scale)
+        rounds.wait(0)
+        rounds.walk.end_tap()
+        found = self._journal.findings.copy() - before
+        if comparison.is_alive():  # it reports a stall if the partition has not recovered by the end of the trial
+            return found
+        if not (has_violations := any(subject.violations for subject in rounds.walk.subjects)):
+            wire.file_of(self._journal.run, topic).unlink(missing_ok=True)
+        with contextlib.suppress(NotReached):  # the next round reports a cluster that does not respond
+            if not (has_violations and found.keys() - before.keys()):  # the first segments that show a finding remain
+                rounds.walk.delete_topic()
+            self._cluster.elect_preferred()
+        return found
+
+    def _walk(self, rounds: ComposedRounds, topic: str, calm_s: float, names: Iterable[str]) -> threading.Thread:
+        """Runs rounds beside a new walk, and returns the thread that then compares its replicas."""
+        episode = Episode(self._cluster, topic, self._seed)
         try:
-            walk = self._walk = Walk(Episode(self._cluster, f"{TOPIC_PREFIX}replication", self._seed), self._journal)
-            if MESSAGE in injector.verbs:
-                walk.tap_fetches(injector.nemesis, self._journal.run / wire.FILE)
+            walk = rounds.walk = Walk(episode, self._journal)
+            if MESSAGE in rounds.injector.verbs:
+                walk.tap_fetches(rounds.injector.nemesis, wire.file_of(self._journal.run, topic))
+            walk.write_to_each()  # so that all replicas are fetching
         except (NotReached, Violation) as reason:
-            self._journal.record_missed("replicas-compared", str(reason))
-            return
+            self._journal.record_missed(COMPARED, str(reason))
+            raise TimeIsUp from reason
+        try:
+            with self._walking(walk):
+                rounds.wait(calm_s)
+                for name in names:
+                    self._run_round(rounds, name)
+        except TimeIsUp:
+            self._recovered.wait()
+        self._threads.append(comparison := self._thread(self._attempt, COMPARED, episode, Comparison(walk).run))
+        return comparison
+
+    @contextlib.contextmanager
+    def _walking(self, walk: Walk) -> Iterator[None]:
+        def repeat(step: Callable[[], float]) -> None:
+            delay_s = 0.0
+            while not (ended.wait(delay_s) or self._cluster.faults_over.is_set()):
+                with contextlib.suppress(NotReached):  # the walk's checks allow for requests with an unknown outcome
+                    delay_s = step()
+
         loops: list[Callable[[], float]] = [walk.elect, *Inspection(walk).loops()]
         for node in self._cluster.nodes:
             loops += [functools.partial(walk.read, node), *(functools.partial(walk.write, node, acks) for acks in (1, *[-1] * WRITERS))]
-        self._faulting += [self._thread(self._repeat, loop) for loop in loops]
-        with contextlib.suppress(TimeIsUp):
-            self._run_rounds(composed.ComposedRounds(injector, self._cluster, walk, self._seed, servers), walk)
+        self._is_faulting, ended = True, threading.Event()
+        threads = [self._thread(repeat, loop) for loop in loops]
+        try:
+            yield
+        finally:
+            ended.set()
+            for thread in threads:
+                thread.join()
+            self._is_faulting = False
 
-    def _repeat(self, step: Callable[[], float]) -> None:
-        delay_s = 0.0
-        while not self._cluster.faults_over.wait(delay_s):
-            with contextlib.suppress(NotReached):  # the walk's checks allow for requests with an unknown outcome
-                delay_s = step()
-
-    def _run_rounds(self, rounds: composed.ComposedRounds, walk: Walk) -> None:
+    def _run_round(self, rounds: ComposedRounds, name: str) -> None:
         named = {catalog.name_of(one): one for one in rounds.available}
-        rounds.wait(CALM_START_S / (2 if self._schedule else 1))
-        for name in itertools.cycle(self._schedule) if self._schedule else self._choose_rounds(rounds):
-            if composed.WIPE in self._verbs:
-                rounds.await_all_replicas()
-            self.round = name
-            self._journal.record_round(name)
-            with contextlib.suppress(NotReached):  # a broker did not respond, and the round has healed its faults
-                with walk.moving():
-                    if name in named:
-                        named[name](rounds)
-                    else:
-                        rounds.compose(composed.parse(name, len(self._cluster.nodes)), self._journal.record_step)
-                self.round = "recovery"
-                rounds.recover()
-            rounds.wait(0.5 if self._schedule else 0)
+        if composed.WIPE in self._verbs:
+            rounds.await_all_replicas()
+        self.round = name
+        self._journal.record_round(name, rounds.walk.episode.name)
+        with contextlib.suppress(NotReached):  # a broker did not respond, and the round has healed its faults
+            with rounds.walk.moving():
+                if name in named:
+                    named[name](rounds)
+                else:
+                    rounds.compose(composed.parse(name, len(self._cluster.nodes)), self._journal.record_step)
+            self.round = "recovery"
+            rounds.recover(STALLED_MAX if self._schedule else 0)
+            if not self._schedule:
+                self._cluster.elect_preferred()
+        rounds.wait(0)
 
     def _choose_rounds(self, rounds: Rounds) -> Iterator[str]:
         """Takes the round that has run least, and counts it as behind if one of its situations has not been reached."""

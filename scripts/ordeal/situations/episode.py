@@ -213,16 +213,17 @@ class Episode:
             self.cluster.in_use[self.name] = set(map(self.partition_of, candidates))
             self.failover(self.random.choice(candidates))
 
+    def list_offset(self, at: Partition, timestamp: int, isolation: int = 0, version: int | None = None) -> int:
+        topics = [{"Name": at.topic, "Partitions": [{"PartitionIndex": at.number, "Timestamp": timestamp}]}]
+        request = {"ReplicaId": -1, "IsolationLevel": isolation, "Topics": topics}
+        reply = self.call(at, "ListOffsets", request, f"list the offset of time {timestamp}", version)
+        return int(reply.ok()["Topics"][0]["Partitions"][0]["Offset"])
+
     def await_offload(self, at: Partition) -> bool:
         """Gives the leader time to offload the stable records. Returns whether it has deleted its local copy of any."""
         if self.variation != OFFLOAD or at.topic not in self.cluster.tiered_topics:
             return False
-
-        def offset(timestamp: int) -> int:
-            topics = [{"Name": at.topic, "Partitions": [{"PartitionIndex": at.number, "Timestamp": timestamp}]}]
-            request = {"ReplicaId": -1, "IsolationLevel": 1, "Topics": topics}
-            return int(self.call(at, "ListOffsets", request, "wait for tiered storage", 8).ok()["Topics"][0]["Partitions"][0]["Offset"])
-
+        offset = functools.partial(self.list_offset, at, isolation=1, version=8)
         stable, deadline = offset(LATEST), time.monotonic() + OFFLOAD_WAIT_S * self.cluster.time_scale
         while (local := offset(EARLIEST_LOCAL)) < stable and time.monotonic() < deadline:
             self.sleep(0.5)

@@ -2,6 +2,7 @@
 
 import contextlib
 import itertools
+import threading
 from collections.abc import Collection, Iterable, Iterator
 from typing import Any
 
@@ -45,6 +46,7 @@ def examples(verbs: Collection[str]) -> list[Fault]:
 class Injector:
     def __init__(self, nemesis: Nemesis, verbs: Collection[str]):
         self.nemesis, self.verbs = nemesis, verbs
+        self.in_use = threading.RLock()  # held while any fault is active
         self._ids = itertools.count(1)
 
     @contextlib.contextmanager
@@ -52,12 +54,13 @@ class Injector:
         """Leaves out the faults that the trial lacks. The nemesis verifies the others, and the verdict reports those that failed."""
         assert all(fault["do"] in ALL for fault in faults)
         named = {f"s{next(self._ids)}": fault for fault in faults if fault["do"] in self.verbs}
-        begun = {name: self.nemesis.send("fault.begin", id=name, **fault) for name, fault in named.items()}
-        for name, fault in named.items():
-            if fault["do"] != MESSAGE:  # which begins only with its first message
-                begun.pop(name).wait(COMMAND_S)
-        try:
-            yield
-        finally:
-            for pending in [*begun.values(), *(self.nemesis.send("fault.heal", id=name) for name in named)]:
-                pending.wait(COMMAND_S)
+        with self.in_use:
+            begun = {name: self.nemesis.send("fault.begin", id=name, **fault) for name, fault in named.items()}
+            for name, fault in named.items():
+                if fault["do"] != MESSAGE:  # which begins only with its first message
+                    begun.pop(name).wait(COMMAND_S)
+            try:
+                yield
+            finally:
+                for pending in [*begun.values(), *(self.nemesis.send("fault.heal", id=name) for name in named)]:
+                    pending.wait(COMMAND_S)

@@ -136,8 +136,7 @@ class Journal:
     def __init__(self, run: Path, catalog: Mapping[str, str], accepted: Collection[str]):
         self.reached: Counter[str] = Counter()
         self.alarm = ""  # the first violation that is not an accepted defect
-        self.rounds = 0  # that have begun
-        self.findings: set[str] = set()
+        self.findings: Counter[str] = Counter()
         self.run, self._accepted = run, accepted
         self._lock = threading.Lock()
         self._append("start", schema=1, situations=catalog)
@@ -165,11 +164,16 @@ class Journal:
         fields = {"property": violation.property, "text": str(violation), "defect": violation.defect}
         context = {"prefix": prefix, "step_times": list(step_times), "unix_s": time.time()}
         self._append("violation", situation=situation, **fields, since=since_ns, steps=list(steps), **context)
-        self.findings.add(finding_name(violation.property, situation, violation.defect))
+        self.findings[finding_name(violation.property, situation, violation.defect)] += 1
 
-    def record_round(self, name: str) -> None:
-        self.rounds += 1
-        self._append("round", name=name)
+    def record_round(self, name: str, topic: str) -> None:
+        self._append("round", name=name, topic=topic)
+
+    def record_failing(self, name: str) -> None:
+        self._append("failing", name=name)
+
+    def record_minimized(self) -> None:
+        self._append("minimized")
 
     def record_step(self, name: str) -> None:
         self._append("step", name=name)

@@ -21,8 +21,10 @@ class TimeIsUp(Exception):
 
 
 class Rounds:
-    def __init__(self, injector: Injector, cluster: Cluster, walk: Walk, seed: int, servers: list[int]):
-        self._injector, self._cluster, self._walk, self._servers = injector, cluster, walk, servers
+    walk: Walk  # the director sets it before a round
+
+    def __init__(self, injector: Injector, cluster: Cluster, seed: int, servers: list[int]):
+        self.injector, self._cluster, self._servers = injector, cluster, servers
         self._random = random.Random(seed)
         self._outages = itertools.cycle([verb for verb in (POWER_CUT, POWER_CUT, "proc.kill") if verb in injector.verbs])
         self.available = available(len(cluster.nodes), injector.verbs)
@@ -59,7 +61,7 @@ class Rounds:
             self.wait(0.3)
             with self._absent(node, self._isolation(node, "control")):
                 self.wait(2.5)
-                self._walk.note_missed_epochs(node)
+                self.walk.note_missed_epochs(node)
             self.wait(1)
 
     def slow_metadata(self) -> None:
@@ -102,16 +104,16 @@ class Rounds:
         first, second = self._random.sample(self._cluster.nodes, 2)
         with self._replaced_with_tail(first, second, self._late("Fetch", [second], [first], 800, reply=True)):
             for returned in range(1, 5):
-                self._walk.choose_leaders(*[first] * returned, *[second] * (4 - returned))
+                self.walk.choose_leaders(*[first] * returned, *[second] * (4 - returned))
                 self.wait(0.35)
-            self._walk.choose_leaders()
+            self.walk.choose_leaders()
             self.wait(1)
 
     def late_fetches(self) -> None:
         """A follower copies an uncommitted tail. Its fetches then arrive late, while the leader is replaced and may return."""
         first, second, late = self._random.sample(self._cluster.nodes, 3)
         with self._replaced_with_tail(first, second, self._late("Fetch", [late], self._peers(late), 1200)):
-            self._walk.choose_leaders(first, second)
+            self.walk.choose_leaders(first, second)
             self.wait(1.5)
 
     def late_isr_change(self) -> None:
@@ -158,12 +160,9 @@ class Rounds:
                 active.enter_context(self._faults(fault | {"seed": self._random.randrange(2**31)}))
                 self.wait(self._random.uniform(0.5, 1.5))
 
-    def recover(self) -> None:
-        """Waits for full ISRs, and spreads the leaders again. The end of the trial reports a cluster that does not recover."""
-        deadline = time.monotonic() + RECOVERY_S * self._cluster.time_scale
-        while time.monotonic() < deadline and not self._walk.is_replicated():
-            self.wait(0.1)
-        self._cluster.elect_preferred()
+    def recover(self, stalled_max: int) -> None:
+        """Waits for full ISRs. The end of the trial reports a cluster that does not recover."""
+        self._wait_until(lambda: self.walk.under_replicated() <= stalled_max, RECOVERY_S * self._cluster.time_scale**0.5)
 
     def await_all_replicas(self) -> None:
         """Returns when every broker reports full ISRs for all topics, so that one disk can be lost."""
@@ -200,20 +199,20 @@ class Rounds:
     def _absent(self, node: int, fault: Fault) -> Iterator[None]:
         """Injects a fault that takes a broker out of the cluster, and waits until it has left the ISRs."""
         with self._cluster.failing(node), self._faults(fault):
-            self._wait_until(lambda: len(self._cluster.nodes) < 3 or self._walk.has_evicted(node), EVICTION_S)
+            self._wait_until(lambda: len(self._cluster.nodes) < 3 or self.walk.has_evicted(node), EVICTION_S)
             yield
 
     @contextlib.contextmanager
     def _replaced_with_tail(self, leader: int, successor: int, delay: Fault) -> Iterator[None]:
         """Lets a leader write records that only its successor lacks. The delay begins just before the election."""
-        self._walk.choose_leaders(leader)
+        self.walk.choose_leaders(leader)
         self.wait(0.4)
         with contextlib.ExitStack() as delayed:
             with self._faults(messages("Fetch", [leader], [successor], "hold", reply=True)):
                 self.wait(0.4)
                 delayed.enter_context(self._faults(delay))
                 self.wait(0.15)
-                self._walk.choose_leaders(successor)
+                self.walk.choose_leaders(successor)
                 self.wait(0.3)
             yield
 
@@ -242,7 +241,7 @@ class Rounds:
 
     def _faults(self, *faults: Fault) -> contextlib.AbstractContextManager[None]:
         self.wait(0)
-        return self._injector.active(*faults)
+        return self.injector.active(*faults)
 
 
 # Each round, with the situations that depend on it. Those of links and messages need three brokers.

@@ -24,6 +24,7 @@ from ordeal.terminal import Terminal, count
 from ordeal.testbed import dialer_process, nemesis
 
 FINISH_S = 90
+RESTARTS_MAX = 10  # of brokers that have crashed
 VOLUMES_FROM_BYTES = 10 * 2**30  # of free space; a smaller volume has too few inodes for the topics of a long trial
 STATUS_S = 1.5  # the clients report their totals more often than this
 
@@ -41,7 +42,7 @@ def supported_faults(target: Target, run: Path, wipes: bool) -> list[str]:
 
 
 def setup_of_rounds(verbs: list[str]) -> dict[str, object]:
-    return {"plan": plans.as_text({"steps": faults.examples(verbs)}), "untracked": catalog.RECREATED}
+    return {"plan": plans.as_text({"steps": faults.examples(verbs)}), "untracked": catalog.DELETED}
 
 
 class SituationPhases:
@@ -51,12 +52,15 @@ class SituationPhases:
         self.journal = Journal(run, self._situations, target.spec.accepted_defects)
         self._began = self._ticked = self._progressed = time.monotonic()
         self._acknowledged, self._served_s = 0, 0.0
+        self._injector = faults.Injector(monitor.nemesis, target.spec.faults)
+        self._crashed: list[int] = []
         with contextlib.ExitStack() as resources:
             self._cluster = self._connect(run, resources)
             self._probes = self._start_probes(run)
-            self._director = Director(self._cluster, self.journal, target.spec.seed, target.spec.rounds)
+            spec = target.spec
+            self._director = Director(self._cluster, self.journal, spec.seed, spec.rounds, spec.sought_finding * spec.minimizes_round)
             resources.callback(self._director.close)
-            self._director.start(self._situations, faults.Injector(monitor.nemesis, target.spec.faults), target.servers())
+            self._director.start(self._situations, self._injector, target.servers())
             self._resources = resources.pop_all()
         monitor.observers.append(self)
 
@@ -92,9 +96,22 @@ class SituationPhases:
     def event(self, event: dict[str, Any]) -> None:
         if self._probes and (event.get("event"), event.get("id")) == ("client.exit", probes.PROCESS):
             self._probes.on_exit()
+        if event.get("event") == "node.exit" and not event.get("expected") and self._target.spec.rounds:
+            self._crashed += [event["node"]] * (len(self._monitor.crashes) <= RESTARTS_MAX)
+
+    def _restart_crashed(self) -> None:
+        """The verdict reports the crash, and the remaining rounds can still show something else."""
+        if self._crashed and self._injector.in_use.acquire(blocking=False):
+            try:
+                self._monitor.nemesis.call("spawn", **self._target.node(self.journal.run, self._crashed.pop()) | {"wait": False})
+            except nemesis.Refused as refused:  # the end of a kill may have started it
+                self._terminal.phase("crash", f"not restarted: {refused}")
+            finally:
+                self._injector.in_use.release()
 
     def tick(self) -> None:
         self._director.check()
+        self._restart_crashed()
         if self._probes:
             self._probes.poll()
         if not self._cluster.faults_over.is_set():
@@ -110,6 +127,10 @@ class SituationPhases:
 
     def line(self) -> str:
         return f"reached {len(self.journal.reached)} of {len(self._situations)} situations"
+
+    def has_sought_finding(self) -> bool:
+        spec = self._target.spec
+        return self._director.is_minimized if spec.minimizes_round else spec.sought_finding in self.journal.findings
 
     def stop_faults(self) -> None:
         self._monitor.wait_for(self._director.stop_faults, faults.COMMAND_S, "heal", "ending the round of faults")
@@ -140,9 +161,10 @@ class SituationPhases:
 
     def unmet(self) -> list[str]:
         """The nemesis verifies faults, but not the other steps of a round."""
-        verbs = composed.verbs_of(self._target.spec.rounds) - {"idle"}
-        effects = self._cluster.effects
-        idle = [verb for verb in sorted(verbs) if not effects[verb]] if verbs <= set(composed.WITHOUT_FAULT) else []
+        verbs, effects = composed.verbs_of(self._target.spec.rounds) - {composed.IDLE}, self._cluster.effects
+        if not verbs <= set(composed.WITHOUT_FAULT):  # a fault may rightly prevent an election
+            verbs = effects.keys() & {composed.RAISE_FEATURE, composed.MOVE_LOGS}
+        idle = [verb for verb in sorted(verbs) if not effects[verb]]
         reasons = [f"the step {verb} never took effect" for verb in idle]
         return reasons + ["no record was offloaded to tiered storage"] * (effects.get(OFFLOAD) == 0)
 

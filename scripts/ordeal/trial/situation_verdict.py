@@ -24,6 +24,7 @@ PROPERTIES = {
     "incomplete-isr": "every in-sync replica has all committed records",
     "early-acknowledgement": "no write is acknowledged before a follower has fetched it",
     "committed-truncation": "no replica truncates committed records",
+    "diverged-replicas": "the in-sync replicas have the same record at each committed offset",
     "forgotten-topic": "a broker that has listed a topic never reports it as unknown",
     "wrong-table": "a compacted partition yields the last committed value of each key",
     "uncommitted-offset": "a group's offset is the one that was committed last",
@@ -32,6 +33,8 @@ FIELDS: dict[str, dict[str, type]] = {
     "start": {"schema": int, "situations": dict},
     "round": {"name": str},
     "step": {"name": str},
+    "failing": {"name": str},
+    "minimized": {},
     "reached": {"situation": str},
     "missed": {"situation": str, "why": str},
     "violation": {"situation": str, "property": str, "text": str, "defect": str, "since": int, "t": int, "steps": list},
@@ -47,9 +50,10 @@ def apply(verdict: Row, run: Path, accepted: Collection[str], faults: list[Row])
         for event in (event for event in events if event["event"] == "violation"):
             shown[kind := (event["situation"], event["property"], event["defect"])] += 1
             _add_violation(verdict, event, event["defect"] in accepted, faults, shown[kind])
+        missed = (event["why"] for event in events if event["event"] == "missed" and event["situation"] == COMPARISON)
         for row in rows:
-            if row["name"] == COMPARISON and not row["reached"]:
-                demote(verdict, "unknown", f"the replicas were not compared: {row['why']}")
+            if row["name"] == COMPARISON and (why := next(missed, row["why"])):
+                demote(verdict, "unknown", f"the replicas were not compared: {why}")
         if rows and not any(row["reached"] or row["name"] == COMPARISON for row in rows):
             demote(verdict, "unknown", f"no situation was reached: {rows[0]['why']}")
     if not any(event["event"] == "end" for event in events):

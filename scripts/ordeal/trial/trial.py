@@ -236,11 +236,10 @@ class Trial:
 
         def has_time(now: float) -> bool:
             extended = any(injector.extends_trial() for injector in self.target.injectors)
-            are_rounds_done = self._situations and 0 < s.rounds_max < self._situations.journal.rounds
-            return extended or (now - began < s.time_s and not are_rounds_done and not (goal and goal.reached()))
+            return extended or (now - began < s.time_s and not (goal and goal.reached()))
 
         def alarm() -> str:
-            if self._situations and s.sought_finding in self._situations.journal.findings:
+            if self._situations and self._situations.has_sought_finding():
                 return s.sought_finding
             return "" if not check else check.words() if check.alarmed() else self._situations.journal.alarm if self._situations else ""
 

@@ -1,12 +1,16 @@
 """`ordeal hunt` and `ordeal shrink` on real processes."""
 
 import json
+import os
+import signal
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
 import yaml
-from harness import ordeal, told, verdict
+from harness import ordeal, told, until, verdict
 
+from ordeal.hunt import symptoms
 from ordeal.tail import Tail
 
 LIGHT = {"workload": {"name": "log", "rate": 50}}
@@ -54,8 +58,33 @@ def test_a_trial_is_shrunk_to_its_one_harmful_fault_and_resumes(tmp_path):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize(("step", "takes_effect"), [("elect-others", True), ("shuffle", True), ("move-logs", False)])
-def test_rounds_without_faults_pass_only_if_they_take_effect(tmp_path, step, takes_effect):
+@pytest.mark.parametrize(
+    ("step", "takes_effect"), [("elect-others, elect-back", True), ("shuffle", True), ("move-logs", False), ("move-logs, kill n1", False)]
+)
+def test_steps_without_faults_pass_only_if_they_take_effect(tmp_path, step, takes_effect):
     """Ordeal's broker has a single log directory."""
     done = ordeal(tmp_path, "run", *plan_of(tmp_path, situations=["replication"], rounds=[step]), "--time", "10s")
     assert (done.returncode, "never took effect" in done.stdout) == ((0, False) if takes_effect else (2, True)), told(done)
+
+
+@pytest.mark.long
+def test_a_round_is_minimized_on_one_cluster(tmp_path):
+    text = "hold-markers n3, hold-records n1 n2, idle, elect n2, idle, end hold-markers n3"
+    plan = plan_of(tmp_path, situations=["replication"], rounds=["idle", text])
+    done = ordeal(tmp_path, "run", *plan, "--mutate", "repl.list_offsets_before_leso", "--time", "2m", "--fail-fast")
+    assert done.returncode == 1, told(done)
+    done = ordeal(tmp_path, "shrink", "latest", "--finding", "end-offset-regression.replicas-compared", "--json", timeout_s=1500)
+    found = json.loads(done.stdout)
+    [smallest] = yaml.safe_load(Path(found["scenario"]).read_text())["rounds"]
+    assert "elect n2" in smallest and "hold-markers" not in smallest and found["control"] == "passed", told(done)
+    assert done.stderr.count("  shrink  ") == 1
+
+
+@pytest.mark.long
+def test_the_rounds_continue_after_a_crash_and_the_trial_does_not_pass(tmp_path):
+    run, plan = tmp_path / "run", plan_of(tmp_path, situations=["replication"], rounds=["elect-others"])
+    with ThreadPoolExecutor() as pool:
+        trial = pool.submit(ordeal, tmp_path, "run", *plan, "--time", "15s", "--out", str(run))
+        until(lambda: any(one["event"] == "step" for one in symptoms.events_of(run)), 60, "a round has begun")
+        os.kill(next(one["pid"] for one in Tail(run / "faults.jsonl").read() if one["event"] == "node.start"), signal.SIGKILL)
+    assert trial.result().returncode in (1, 2) and set(symptoms.of(run)) == {"broker-crash"}, told(trial.result())

@@ -21,6 +21,7 @@ from ordeal.situations.cluster import Cluster
 from ordeal.situations.episode import ELECTION, Episode
 from ordeal.situations.episodes import cleanup
 from ordeal.situations.outcomes import Journal, NoRace, NotReached, Violation
+from ordeal.situations.replication.comparison import Comparison
 from ordeal.situations.replication.inspection import Inspection
 from ordeal.situations.replication.walk import Walk
 from ordeal.situations.settings import REQUIRED
@@ -156,7 +157,7 @@ def test_followers_report_their_log_ends_and_a_vanished_topic_is_a_violation(bui
         episode, journal = Episode(cluster, "walk", 1), Journal(tmp_path, {}, ())
         walk = Walk(episode, journal)
         loops = [walk.elect, *Inspection(walk).loops(), *(functools.partial(walk.read, node) for node in cluster.nodes)]
-        walk.compare_replicas()
+        Comparison(walk).run()
 
         def inspect(until):
             episode.until(lambda: [loop() for loop in loops] and until(), TimeoutError())

@@ -187,9 +187,7 @@ class Log:
         return int(found[0]["PartitionLeaderEpoch"])
 
     def list_offset(self, timestamp: int) -> int:
-        topics = [{"Name": self.at.topic, "Partitions": [{"PartitionIndex": self.at.number, "Timestamp": timestamp}]}]
-        reply = self._episode.call(self.at, "ListOffsets", {"ReplicaId": -1, "Topics": topics}, f"list the offset of time {timestamp}")
-        return int(reply.ok()["Topics"][0]["Partitions"][0]["Offset"])
+        return self._episode.list_offset(self.at, timestamp)
 
     def delete_records(self, below: int) -> None:
         topics = [{"Name": self.at.topic, "Partitions": [{"PartitionIndex": self.at.number, "Offset": below}]}]

@@ -44,7 +44,9 @@ class Inspection:
         """Elects a replica that seems to lack a committed record. That succeeds only if it is still in the ISR."""
         subjects, suspects = self._walk.subjects, {}
         epochs = {  # if a replica may have been emptied since, no epoch proves anything
-            one.model.at.number: -1 if one.wire.may_lose_log else roles.epoch for one in subjects if node in (roles := one.model.roles).isr
+            one.model.at.number: -1 if one.wire.may_lose_log(node) else roles.epoch
+            for one in subjects
+            if node in (roles := one.model.roles).isr
         }
         sent_ns = time.monotonic_ns()
         rows = self._log_ends(node, epochs) if epochs else []

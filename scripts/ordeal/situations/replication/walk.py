@@ -26,10 +26,11 @@ from ordeal.tail import Tail
 from ordeal.testbed.nemesis import Nemesis
 
 PARTITIONS, REASSIGNED_FROM, IDLE_FROM = 21, 12, 18
-ON_WIRE = "fetches-inspected"
+COMPARED, ON_WIRE = "replicas-compared", "fetches-inspected"
 TICK_S = 0.06
 WRITERS = 3  # per broker, with acks=all; a connection is blocked until its write is acknowledged
-DEBUGGING_REPLICA = -2  # reads any replica of an older broker, including its uncommitted records
+CONSUMER = -1  # as a replica id
+DEBUGGING_REPLICA = -2  # reads any replica of an older broker, and gets its log end from ListOffsets
 STEPS_SHOWN = 80
 LEAVE_LOG_INTACT = {"unfenced-fetch", "end-offset-regression", "forgotten-topic"}
 
@@ -80,9 +81,15 @@ class Walk:
 
     def tap_fetches(self, nemesis: Nemesis, file: Path) -> None:
         """It must precede the first write."""
+        file.parent.mkdir(exist_ok=True)
         nemesis.call("fetches.tap", topic=self._topic, topic_id=self._cluster.topic_ids[self._topic], file=str(file))
         self.episode.until(file.exists, NotReached("the proxy does not record fetches"))
         self._fetches = Tail(file)
+
+    def end_tap(self) -> None:
+        """It must precede the tap of another topic, because further acknowledgements would lack their fetches."""
+        with self._lock:
+            self._fetches, self._sees_fetches = None, False
 
     def read_fetches(self) -> bool:
         """Checks the messages that were recorded up to now. Returns whether they show how the brokers replicate."""
@@ -90,7 +97,7 @@ class Walk:
             for row in self._fetches.read() if self._fetches else ():
                 if row["event"] == "undecoded" or not 0 <= row["partition"] < PARTITIONS:
                     self._journal.record_missed(ON_WIRE, f"a fetch could not be decoded: {row.get('error', 'its partition is unknown')}")
-                    self._fetches, self._sees_fetches = None, False
+                    self.end_tap()
                     break
                 self._sees_fetches, follower, leader = True, int(row["follower"][1:]), int(row["leader"][1:])
                 with self.checking(subject := self.subjects[row["partition"]], ON_WIRE):
@@ -106,22 +113,22 @@ class Walk:
             self._journal.record_reached(situation)
 
     @contextlib.contextmanager
-    def checking(self, subject: Subject, situation: str = "replicas-compared") -> Iterator[PartitionModel]:
-        """Records the first violation of each property in a partition, up to the first that affects its log."""
+    def checking(self, subject: Subject, situation: str = COMPARED, needs_model: bool = True) -> Iterator[PartitionModel]:
+        """Records the first violation of each property in a partition, as long as the model that it needs is intact."""
         with self._lock:
             model = subject.model
             try:
                 yield model
             except Violation as violation:
                 since, model.since_ns = model.since_ns or time.monotonic_ns(), 0
-                if not subject.violated and violation.property not in subject.violations:
+                if not (needs_model and subject.violated) and violation.property not in subject.violations:
                     subject.violations.add(violation.property)
                     before = [(at, step) for at, step in model.steps if at <= since][-STEPS_SHOWN // 2 :]
                     after = [(at, step) for at, step in model.steps if at > since][: STEPS_SHOWN // 2]
                     steps = dict(before + after)
                     self._journal.record_violation(situation, self._topic, violation, since, [*steps.values()], [*steps])
 
-    def _refresh(self) -> None:
+    def refresh(self) -> None:
         found = self._cluster.partitions(self._topic)
         with self._lock:
             for subject in self.subjects:
@@ -131,9 +138,10 @@ class Walk:
         """Whether the broker has left every ISR that has another member."""
         return all(node not in roles.isr or len(roles.isr) == 1 for roles in self._cluster.partitions(self._topic).values())
 
-    def is_replicated(self) -> bool:
+    def under_replicated(self) -> int:
         found = self._cluster.partitions(self._topic)
-        return all(set(roles.isr) == set(roles.replicas) for number, roles in found.items() if not self.subjects[number].reassigned)
+        awaited = (roles for number, roles in found.items() if not (self.subjects[number].reassigned or self.subjects[number].violated))
+        return sum(set(roles.isr) != set(roles.replicas) for roles in awaited)
 
     def note_missed_epochs(self, node: int) -> None:
         for number, stale in self._cluster.metadata(node, self._topic).items():
@@ -153,7 +161,7 @@ class Walk:
         self._chosen_leaders = nodes
 
     def elect(self) -> float:
-        self._refresh()
+        self.refresh()
         if self.steady or self.random_leaders == "none" or not self._cluster.elects:
             return 2 * TICK_S
         leaders, replicas, now = {}, {}, time.monotonic()
@@ -181,7 +189,7 @@ class Walk:
         if leaders:
             self._cluster.elect(leaders)
             self.episode.sleep(TICK_S / 3)
-            self._refresh()
+            self.refresh()
         return TICK_S / 2 * self._cluster.time_scale
 
     def write(self, node: int, acks: int) -> float:
@@ -201,6 +209,22 @@ class Walk:
         return (
             TICK_S * self._cluster.time_scale * (1.5 if acks == 1 else 1.5 * WRITERS) * (4 if self.steady else 1) * random.uniform(0.5, 1.5)
         )
+
+    def write_to_each(self) -> set[Subject]:
+        """Returns the partitions that have acknowledged a new record, as soon as all without a violation have."""
+        written: set[Subject] = set()
+
+        def is_written() -> bool:
+            self.refresh()
+            led: dict[int, dict[Subject, Batch]] = {}
+            for subject in set(self.subjects) - written:
+                led.setdefault(subject.model.roles.leader, {})[subject] = batch_of({f"v{next(self._values)}": ""})
+            requests = [self.episode.in_background(functools.partial(self._produce, node, -1, sent)) for node, sent in led.items()]
+            written.update(*(request.result() for request in requests))
+            return all(subject in written or subject.violated for subject in self.subjects)
+
+        self.episode.until(is_written, Violation("stalled", f"{self._topic} acknowledges no write although the cluster is healthy"))
+        return written
 
     def _produce(self, node: int, acks: int, sent: Mapping[Subject, Batch]) -> set[Subject]:
         """Returns the partitions that have acknowledged their batch."""
@@ -243,32 +267,38 @@ class Walk:
         led = [subject for subject in self.subjects if subject.model.roles.leader == node]
         again = random.choice(self.subjects)  # a replica may have changed what it has delivered
         again.positions[node] = max(0, again.positions[node] - random.randint(1, 10))
-        self._fetch(node, [one for one in self.subjects if one in led or (any_replica and random.random() < 0.3)])
+        positions = {one: one.positions[node] for one in self.subjects if one in led or (any_replica and random.random() < 0.3)}
+        for subject, batches in self.fetch(node, positions).items():
+            self.on_delivered(subject, node, batches)
         if led and self._cluster.version("ListOffsets") >= 4:  # the request then carries the leader epoch
             self._list_end_offsets(node, {one.model.at.number: one.model.roles.epoch for one in led})
         return 1.5 * TICK_S * self._cluster.time_scale
 
-    def _fetch(self, node: int, subjects: list[Subject], replica_id: int = -1) -> None:
-        partitions = [
-            {"Partition": one.model.at.number, "FetchOffset": one.positions[node], "PartitionMaxBytes": 1 << 16} for one in subjects
-        ]
+    def fetch(self, node: int, offsets: Mapping[Subject, int], replica_id: int = CONSUMER) -> dict[Subject, list[Batch]]:
+        partitions = [{"Partition": one.model.at.number, "FetchOffset": at, "PartitionMaxBytes": 1 << 16} for one, at in offsets.items()]
         request = {"ReplicaId": replica_id, "Topics": [{"Topic": self._topic, "Partitions": partitions}]}
-        for topic in self._cluster.call(node, "Fetch", request).get("Responses", ()) if subjects else ():
-            for row in topic["Partitions"]:
-                subject = self.subjects[row["PartitionIndex"]]
-                with self.checking(subject) as model:
-                    for batch in () if row["ErrorCode"] else complete_batches(row):
-                        offset, position = batch["BaseOffset"], subject.positions[node]
-                        require(offset <= position, "poll-skip", f"n{node} delivered offset {offset} of {model.at} in place of {position}")
-                        for record in batch["Records"]:
-                            model.on_read(node, offset + record["OffsetDelta"], record["Key"], batch["PartitionLeaderEpoch"])
-                        subject.positions[node] = max(position, offset + batch["LastOffsetDelta"] + 1)
-                        if self.steady and model.roles.leader != node and replica_id == -1:
-                            self.reach(model.at.number, "follower-read")
+        topics = self._cluster.call(node, "Fetch", request).get("Responses", ()) if offsets else ()
+        rows = {row["PartitionIndex"]: row for topic in topics for row in topic["Partitions"] if not row["ErrorCode"]}
+        found = {}
+        for subject in (one for one in offsets if one.model.at.number in rows):
+            with self.checking(subject) as model:
+                found[subject] = list(complete_batches(rows[model.at.number]))
+                if found[subject] and self.steady and model.roles.leader != node and replica_id == CONSUMER:
+                    self.reach(model.at.number, "follower-read")
+        return found
+
+    def on_delivered(self, subject: Subject, node: int, batches: list[Batch]) -> None:
+        with self.checking(subject) as model:
+            for batch in batches:
+                offset, position = batch["BaseOffset"], subject.positions[node]
+                require(offset <= position, "poll-skip", f"n{node} delivered offset {offset} of {model.at} in place of {position}")
+                for record in batch["Records"]:
+                    model.on_read(node, offset + record["OffsetDelta"], record["Key"], batch["PartitionLeaderEpoch"])
+                subject.positions[node] = max(position, offset + batch["LastOffsetDelta"] + 1)
 
     def _list_end_offsets(self, node: int, epochs: Mapping[int, int]) -> None:
         partitions = [{"PartitionIndex": number, "CurrentLeaderEpoch": epoch, "Timestamp": LATEST} for number, epoch in epochs.items()]
-        request, sent_ns = {"ReplicaId": -1, "Topics": [{"Name": self._topic, "Partitions": partitions}]}, time.monotonic_ns()
+        request, sent_ns = {"ReplicaId": CONSUMER, "Topics": [{"Name": self._topic, "Partitions": partitions}]}, time.monotonic_ns()
         for topic in self._cluster.call(node, "ListOffsets", request).get("Topics", ()):
             for row in topic["Partitions"]:
                 number = row["PartitionIndex"]
@@ -278,35 +308,13 @@ class Walk:
                     with self.checking(self.subjects[number]) as model:
                         model.on_end_offset(node, epochs[number], row["Offset"], sent_ns)
 
-    def compare_replicas(self) -> None:
-        """Appends a last record to each partition, and reads every replica up to it. No other method may be running."""
-        replica_id = -1 if self._cluster.version("Fetch") >= FOLLOWER_FETCH else DEBUGGING_REPLICA
-        unwritten = {subject for subject in self.subjects if not subject.violated}
+    def delete_topic(self) -> None:
+        """A topic that remains only takes space, so an error is no reason to stop."""
+        request = {"TopicNames": [self._topic], "TimeoutMs": 500 * self._cluster.time_scale}
+        self._cluster.call(self._cluster.controller(), "DeleteTopics", request)
+        self._cluster.forget_topic(self._topic)
 
-        def is_written() -> bool:
-            self._refresh()
-            for node in {subject.model.roles.leader for subject in unwritten}:
-                sent = {one: batch_of({f"v{next(self._values)}": ""}) for one in unwritten if one.model.roles.leader == node}
-                unwritten.difference_update(self._produce(node, -1, sent))
-            return not unwritten
-
-        def unread(node: int) -> list[Subject]:
-            intact = (subject for subject in self.subjects if not subject.violated)
-            return [one for one in intact if node in one.model.roles.isr and one.positions[node] < one.model.end]
-
-        def read_on() -> int:
-            """Returns the number of records that were read, or 1 if none remain."""
-            self._refresh()
-            before = sum(subject.positions.total() for subject in self.subjects)
-            for node in self._cluster.nodes:
-                self._fetch(node, unread(node), replica_id)
-            return sum(subject.positions.total() for subject in self.subjects) - before or not any(map(unread, self._cluster.nodes))
-
-        self.episode.until(is_written, Violation("stalled", f"{self._topic} acknowledges no write although the cluster is healthy"))
-        for subject in self.subjects:
-            subject.positions.clear()
-        while any(map(unread, self._cluster.nodes)):
-            self.episode.until(read_on, NotReached("an in-sync replica could not be read to its end"))
+    def record_coverage(self) -> None:
         if not self._journal.reached["isr-inspected"]:
             self._journal.record_missed("isr-inspected", "no follower reported its log end after an election")
         if not self._cluster.has_metadata_log and self.read_fetches():

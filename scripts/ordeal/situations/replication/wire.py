@@ -6,14 +6,20 @@ The proxy records a message before it forwards it. If a client has seen an effec
 from collections import Counter, defaultdict, deque
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
+from pathlib import Path
 from typing import Any
 
+from ordeal.situations.episode import TOPIC_PREFIX
 from ordeal.situations.outcomes import require
 from ordeal.situations.replication.model import PartitionModel
 
-FILE = "fetches.jsonl"
+TOPIC = f"{TOPIC_PREFIX}replication"  # that of a listed round also has its number
 COMMITS_KEPT = 200
 Row = Mapping[str, Any]
+
+
+def file_of(run: Path, topic: str) -> Path:
+    return run / "fetches.jsonl" if topic == TOPIC else run / "fetches" / f"{topic.rpartition('.')[2]}.jsonl"
 
 
 @dataclass
@@ -32,15 +38,19 @@ class Replica:
 class WireModel:
     def __init__(self, model: PartitionModel, reassigned: bool):
         self._model = model
-        self.may_lose_log = reassigned  # a replica may have begun again with an empty log
+        self.wiped: set[int] = set()  # the brokers that have lost their disk
+        self._reassigned = reassigned
         self._replicas: dict[int, Replica] = defaultdict(Replica)
         self._commits: deque[tuple[int, int]] = deque([(0, 0)], COMMITS_KEPT)  # rising end offsets, and when each was seen
+
+    def may_lose_log(self, node: int) -> bool:
+        return self._reassigned or node in self.wiped
 
     def on_fetch(self, follower: int, row: Row) -> None:
         replica, epoch, offset = self._replicas[follower], row["epoch"], row["offset"]
         # A fetch on another connection may have been delayed, unless it has a later epoch.
         is_later = epoch > replica.confirmed_in[0] or row["connection"] == replica.confirmed_in[1]
-        if is_later and not self.may_lose_log:
+        if is_later and not self.may_lose_log(follower):
             text = f"n{follower} had the committed records of {self._model.at} below offset {replica.committed}"
             require(offset >= replica.committed, "committed-truncation", f"{text}, and then fetched from offset {offset}")
         if epoch > replica.epoch:

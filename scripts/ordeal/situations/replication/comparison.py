@@ -1,0 +1,62 @@
+"""The last check of a walk: every in-sync replica is read, and compared with the others and with all acknowledgements."""
+
+from collections import defaultdict
+
+from ordeal.situations.clients.logs import FOLLOWER_FETCH, Batch
+from ordeal.situations.outcomes import NotReached, require
+from ordeal.situations.replication.walk import CONSUMER, DEBUGGING_REPLICA, Subject, Walk
+
+
+class Comparison:
+    """Nothing else may use the walk meanwhile. Partitions with a violation take part, but are not waited for."""
+
+    def __init__(self, walk: Walk):
+        self._walk, self._cluster = walk, walk.episode.cluster
+        self._replica_id = CONSUMER if self._cluster.version("Fetch") >= FOLLOWER_FETCH else DEBUGGING_REPLICA
+        self._logs: dict[Subject, dict[int, list[Batch]]] = {}  # of the partitions that have their last record, by replica
+
+    def run(self) -> None:
+        episode = self._walk.episode
+        self._logs = {subject: defaultdict(list) for subject in self._walk.write_to_each()}
+        try:
+            while not self._is_read():
+                episode.until(lambda: self._read() or self._is_read(), NotReached("an in-sync replica could not be read to its end"))
+            self._read()
+        finally:
+            for subject, logs in self._logs.items():
+                with self._walk.checking(subject, needs_model=False):
+                    check_agreement(str(subject.model.at), logs)
+                for node, batches in logs.items():
+                    subject.positions[node] = 0
+                    self._walk.on_delivered(subject, node, batches)
+        self._walk.record_coverage()
+
+    def _unread(self, node: int) -> dict[Subject, int]:
+        ends = {one: _end_of(logs[node]) for one, logs in self._logs.items() if node in one.model.roles.isr}
+        return {one: end for one, end in ends.items() if end < one.model.end}
+
+    def _is_read(self) -> bool:
+        return all(subject.violated for node in self._cluster.nodes for subject in self._unread(node))
+
+    def _read(self) -> bool:
+        """Returns whether it has made progress."""
+        self._walk.refresh()
+        has_advanced = False
+        for node in self._cluster.nodes:
+            for subject, batches in self._walk.fetch(node, ends := self._unread(node), self._replica_id).items():
+                self._logs[subject][node] += batches
+                has_advanced |= _end_of(batches) > ends[subject]
+        return has_advanced
+
+
+def _end_of(batches: list[Batch]) -> int:
+    return max((batch["BaseOffset"] + batch["LastOffsetDelta"] + 1 for batch in batches), default=0)
+
+
+def check_agreement(partition: str, logs: dict[int, list[Batch]]) -> None:
+    first: dict[int, tuple[int, str]] = {}
+    for node, batches in logs.items():
+        for offset, key in ((batch["BaseOffset"] + one["OffsetDelta"], one["Key"]) for batch in batches for one in batch["Records"]):
+            other, expected = first.setdefault(offset, (node, key))
+            text = f"the in-sync replicas of {partition} differ at offset {offset}: n{other} has {expected}, and n{node} has {key}"
+            require(key == expected, "diverged-replicas", text)
