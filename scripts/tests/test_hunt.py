@@ -144,6 +144,7 @@ def test_a_finding_has_the_rounds_whose_topics_show_it(tmp_path):
         (["hold-metadata n1, elect n2"], "fence n2, hold-metadata n3", False),
         (["hold-records n1 n2, elect n2"], "delay-records n3 n1, shuffle", False),
         (["kill n1"], "fence n1", True),
+        (["fence n1, fence n2, wipe n3"], "fence n1, end fence n1, wipe n1", True),
         (["kill n1", "elect n1"], "fence n1", False),
         (["kill n1", None], "fence n1", False),  # the second cause is yet to be minimized
         (["kill n1"], "pause", False),

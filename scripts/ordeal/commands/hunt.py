@@ -66,9 +66,12 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
 
 def _trials(arguments: argparse.Namespace, common: Spec, typed: list[str], first: int, campaign: runner.Runner) -> SpecOf:
     obstacle = situation_options.obstacle_of(common, [setting(one)[0] for one in arguments.settings])
-    if obstacle or arguments.plan or common.upgrade_to or not targets.find(common.target).controlled:
+    is_plan_fixed = obstacle or arguments.plan or common.upgrade_to
+    if is_plan_fixed or not targets.find(common.target).controlled:
+        # A cluster that outlives the trial gets the topics and elections of situations only on request.
+        turns = [[]] if is_plan_fixed or "compose" not in common.target_options else [[], ["--plan", situation_options.PLAN]]
         campaign.terminal.line(f"ordeal hunt · plan {common.plan_name} · seeds from {first}")
-        return lambda number, _: options.of_command(options.command_line(["run", *typed], first + number))
+        return lambda number, _: options.of_command(options.command_line(["run", *typed, *turns[number % len(turns)]], first + number))
     time_s = common.time_s if arguments.time else schedules.TIME_S
     generator = schedules.Schedules(common, options.without(typed, "--time"), time_s, campaign.directory, campaign.terminal)
     campaign.terminal.line(f"ordeal hunt · generated schedules · seeds from {first}")

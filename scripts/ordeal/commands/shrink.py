@@ -29,6 +29,7 @@ def parser() -> Parser:
     p.add_argument("what", help="the directory of a trial or a simulation, a seed, or a scenario file")
     p.add_argument("--budget", metavar="T", help="the wall-clock time limit (default 120s, or 20m for a trial)")
     p.add_argument("--finding", metavar="NAME", help="for a trial: the finding to minimize (default: the first, and an unknown one before a known defect)")
+    p.add_argument("--round", metavar="STEPS", help="for a trial: the listed round to minimize (default: the one with the most violations)")
     p.add_argument("--out", metavar="FILE", help="the scenario file to write (default: shrunk.yaml next to the input, or in the current directory for a seed)")
     p.add_argument("--yes", action="store_true", help="for a trial of your own cluster: inject the faults without asking")
     sim.add_world_options(p)
@@ -46,8 +47,8 @@ def main(arguments, terminal) -> int:
         if words := sweeps.arguments_of(arguments):
             raise usage(f"{words[0]} cannot be used when shrinking a trial", "run a trial with that option, and shrink that one")
         return stored_trial.shrink(run, Path(arguments.out) if arguments.out else _default_target(run), budget, arguments, terminal)
-    if arguments.finding:
-        raise usage("--finding applies only to a trial on real processes")
+    if arguments.finding or arguments.round:
+        raise usage("--finding and --round apply only to a trial on real processes")
     build.ensure(terminal, ("ordeal-sim",))
     with tempfile.TemporaryDirectory(prefix="ordeal-shrink-") as scratch:
         source, mutations, beside = _source(arguments, Path(scratch), terminal)

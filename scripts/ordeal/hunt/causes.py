@@ -4,19 +4,21 @@ from collections.abc import Iterable
 
 from ordeal.situations import catalog, composed
 
-ELECTION, LATE_REPLICATION, ABSENCE = "election", "late replication", "absence"
+ELECTION, LATE_REPLICATION = "election", "late replication"
 # Steps that can take each other's place. Any other step is a kind of its own.
 KINDS = {
     composed.IDLE: (),
-    **dict.fromkeys(("elect", "elect-others", "elect-back", "shuffle"), (ELECTION,)),
+    **dict.fromkeys(("elect", "elect-others", "elect-back", "shuffle", "fence"), (ELECTION,)),
     **dict.fromkeys(("delay-records", "hold-records", "hold-fetches"), (LATE_REPLICATION,)),
-    "fence": (ELECTION, ABSENCE),
-    "kill": (ELECTION, ABSENCE, "kill"),
+    "kill": (ELECTION, "kill"),
 }
 
 
 def kinds_of(rounds: list[str]) -> set[str]:
-    return {kind for verb in composed.verbs_of(rounds) for kind in KINDS.get(verb, (verb,))}
+    steps = [step.split() for text in rounds for step in text.split(",")]
+    absent = {words[1] for words in steps if words[0] in composed.OF_BROKERS}
+    kinds = {kind for verb in composed.verbs_of(rounds) for kind in KINDS.get(verb, (verb,))}
+    return kinds | {f"absence {number}" for number in range(len(absent))}
 
 
 def unexplained(failing: Iterable[str], minimal_cases: list[list[str]]) -> str:

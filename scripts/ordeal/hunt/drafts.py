@@ -15,6 +15,7 @@ from ordeal.hunt.case import Case
 from ordeal.hunt.shrinking import Result
 from ordeal.situations import catalog, composed
 from ordeal.situations.outcomes import KNOWN_DEFECTS
+from ordeal.terminal import count
 
 EXPECTED = {"broker-crash": "no broker exits by itself", "no-recovery": "the cluster recovers once every fault is healed"}
 SECRET = re.compile(r"password|secret|jaas|\.key$")  # a draft is meant to be published
@@ -37,16 +38,15 @@ def write(result: Result, directory: Path) -> Path:
 
     directory.mkdir(parents=True, exist_ok=True)
     run, case = result.run, result.case
-    symptom, trial = (
-        symptoms.of(run, ((case and case.get("rounds")) or [result.round])[0])[result.name],
-        documents.document(run / "trial.json", config=dict),
-    )
+    in_round, *_ = (case and case.get("rounds")) or [result.round]
+    symptom, trial = symptoms.of(run, in_round)[result.name], documents.document(run / "trial.json", config=dict)
     titles = {row["name"]: row.get("title") for row in documents.document(run / "verdict.json")["properties"]} | EXPECTED
     if case:
         (directory / CASE).write_text(case_text(result), encoding="utf-8")
     situation = [catalog.DESCRIPTIONS[symptom["situation"]]] if symptom["situation"] in catalog.DESCRIPTIONS else []
+    of_round = ["--round", result.round] if result.round else []
     document = summary(result) | {
-        "broker": f"{trial['broker']}, {len(trial['nodes'])} brokers",
+        "broker": f"{trial['broker']}, {count(len(trial['nodes']), 'broker')}",
         "versions": trial["versions"],
         "settings": {key: value for key, value in sorted(trial["config"].items()) if not SECRET.search(key)},
         "known": KNOWN_DEFECTS.get(symptom["defect"], ""),
@@ -55,7 +55,7 @@ def write(result: Result, directory: Path) -> Path:
         "procedure": [*(_procedure(case) if case else ["The faults of the whole trial are injected."]), *situation],
         "plan": case.text if case else "",
         "command": case.command(directory / CASE) if case else trial["command"],
-        "next": "" if case else shlex.join([paths.COMMAND, "shrink", paths.shown(run), "--finding", result.name]),
+        "next": "" if case else shlex.join([paths.COMMAND, "shrink", paths.shown(run), "--finding", result.name, *of_round]),
         "messages": evidence.messages(run, symptom),
         "log": evidence.log_lines(run, symptom),
         "report": os.path.relpath(run / "report.html", directory),

@@ -38,7 +38,9 @@ FAULT_WEIGHTS = {
     "kill": 0.3,
 }
 CORPUS = Path(__file__).with_name("simulated_rounds.json")  # by the mutation that each round exposes in the simulator
-REPLICATION, SIMULATED = "replication", "simulated"  # themes; without episodes, rounds are several times as fast
+REPLICATION, LATE_FETCHES, SIMULATED = "replication", "late fetches", "simulated"  # themes
+WITHOUT_EPISODES = (REPLICATION, LATE_FETCHES, composed.WIPE)  # their rounds are several times as fast
+OF_FETCHES = ("hold-records", "delay-records", "hold-fetches")  # a defect that stale metadata triggers cannot mask what these alone do
 WITHOUT_METADATA = ("hold-metadata", *composed.OF_BROKERS)
 # No value weakens a guarantee.
 SETTINGS = {
@@ -72,7 +74,7 @@ class Schedules:
         self._may_add_controller = bool(kafka and kafka.mode == KRAFT and "metadata_nodes" not in spec.target_options)
         self._has_metadata_nodes = bool(target.metadata_nodes())
         may_wipe = {faults.AMNESIA, faults.MESSAGE} <= set(verbs) and (self._may_add_controller or self._has_metadata_nodes)
-        themes = [REPLICATION, *(_themes(kafka, may_wipe) if kafka else ()), *[SIMULATED] * (faults.MESSAGE in verbs)]
+        themes = [REPLICATION, *(_themes(kafka, may_wipe) if kafka else ()), *["", LATE_FETCHES, SIMULATED] * (faults.MESSAGE in verbs)]
         self._themes = ["", *themes * (spec.nodes > 2)]
         self._clients = _clients(spec, kafka) if options.without(arguments, *OF_CLIENTS) == arguments else [{}]
 
@@ -97,9 +99,11 @@ class Schedules:
     def _round(self, chance: random.Random, theme: str, absent_max: int) -> str:
         if theme == composed.WIPE:
             return compose_disk_loss(chance, self._brokers)
-        if theme == REPLICATION or (self._brokers > 2 and chance.random() < COMPOSED_SHARE):
-            weights = {verb: weight for verb, weight in self._faults.items() if (verb, theme) != ("hold-markers", REPLICATION)}
-            return f"{theme}, " * (theme in composed.VERBS) + compose(chance, self._brokers, weights, absent_max, theme != REPLICATION)
+        if theme in WITHOUT_EPISODES:
+            verbs = OF_FETCHES if theme == LATE_FETCHES else [verb for verb in self._faults if verb != "hold-markers"]
+            return compose(chance, self._brokers, {verb: self._faults[verb] for verb in verbs}, absent_max, has_episodes=False)
+        if self._brokers > 2 and chance.random() < COMPOSED_SHARE:
+            return f"{theme}, " * (theme in composed.VERBS) + compose(chance, self._brokers, self._faults, absent_max)
         return chance.choice(self._named)
 
 
@@ -133,14 +137,14 @@ def _clients(spec: Spec, kafka: KafkaBroker | None) -> list[Row]:
 def _situations(chance: random.Random, theme: str, exhausted: Collection[str]) -> list[str]:
     areas = [area for area in catalog.AREAS if area != REPLICATION and not (theme and area == "probes")]
     favored = AREAS_OF_LOGS if theme == TIERED_STORAGE else FAVORED_AREAS
-    areas = [area for area in areas if theme not in (composed.WIPE, REPLICATION) and chance.random() < (0.5 if area in favored else 0.25)]
+    areas = [area for area in areas if theme not in WITHOUT_EPISODES and chance.random() < (0.5 if area in favored else 0.25)]
     return [name for area in areas for name in catalog.AREAS[area] if name not in exhausted or chance.random() < 0.2] or [REPLICATION]
 
 
 def compose_disk_loss(chance: random.Random, brokers: int) -> str:
     """Brokers leave the ISRs and some begin to rejoin. One then restarts without its data, while messages are late."""
     victim, *others = nodes = chance.sample(range(1, brokers + 1), brokers)
-    fences = [Step("fence", (node,)) for node in chance.sample(nodes, 2) if chance.random() < 0.8]
+    fences = [Step("fence", (node,)) for node in chance.choice(([victim], others[:2], chance.sample(nodes, 2)))]
     active = [*(Step("hold-isr-changes", (node,)) for node in nodes if chance.random() < 0.5), *fences]
     ended = [step for step in fences if step.nodes == (victim,) or chance.random() < 0.2]
     late = [Step("hold-records", (node, victim)) for node in others if chance.random() < 0.6]

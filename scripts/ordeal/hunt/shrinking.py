@@ -162,9 +162,8 @@ class Shrinker:
             label = "control" if is_control else "measure" if attempt >= FIRST_NEW_SEED else "shrink"
             self._runner.terminal.phase(label, f"{count(reductions.size_of(candidate), 'step')} · {seconds(row['took_s'])} · {outcome}")
 
-        if (
-            key := f"{confinement.directory_name(self._name)}-{candidate.digest}-{'steps' if minimizes_round else attempt}"
-        ) not in self._rows:
+        key = f"{confinement.directory_name(self._name)}-{candidate.digest}-{'steps' if minimizes_round else attempt}"
+        if key not in self._rows:
             consent = () if is_control else self._consent
             spec = dataclasses.replace(candidate, arguments=[*candidate.arguments, *consent]).spec(
                 self._runner.directory, self._seed + attempt

@@ -2,6 +2,7 @@
 
 import argparse
 import json
+import shlex
 import tempfile
 from pathlib import Path
 
@@ -22,6 +23,8 @@ def shrink(run: Path, out: Path, budget_s: float, arguments: argparse.Namespace,
         raise usage(f"{paths.shown(run)} has no violation, so there is nothing to shrink")
     if (name := arguments.finding or min(found, key=lambda one: bool(found[one]["defect"]))) not in found:
         raise usage(f"--finding: this trial has no {name!r}{meant(name, found)}", f"one of: {', '.join(found)}")
+    if arguments.round and arguments.round not in (rounds := found[name]["rounds"]):
+        raise usage(f"--round: that round has not shown {name}", f"one of: {shlex.join(rounds)}" if rounds else "leave it out")
     if out.is_dir() or not out.parent.is_dir() or (out.resolve().parent == run.resolve() and out.name in runs.RESULTS):
         raise usage(f"--out {out} cannot be written", "name a new file in an existing directory")
     build.ensure(terminal)
@@ -29,14 +32,14 @@ def shrink(run: Path, out: Path, budget_s: float, arguments: argparse.Namespace,
     with tempfile.TemporaryDirectory() as scratch:
         spec = whole.spec(Path(scratch), 1)
     confinement.check_broker_settings(layout.node_properties(spec, 1, Path()), paths.shown(run / "trial.json"))
-    fingerprint = ledger.fingerprint([name, whole.arguments, whole.document], build.TRIAL_TARGETS)
+    fingerprint = ledger.fingerprint([name, arguments.round, whole.arguments, whole.document], build.TRIAL_TARGETS)
     places = runs.alternatives(run / f"shrink-{fingerprint[:6]}")
     own = ledger.OwnLedger(
         "shrink", str(next(one for one in places if not one.exists() or (one / ledger.UNFINISHED).exists())), fingerprint
     )
     runner = Runner(own, argparse.Namespace(jobs=1, max_time=budget_s, cluster=None), terminal)
     seed = documents.document(run / "trial.json", seed=int)["seed"]
-    (shrinker := Shrinker(runner, Result(name, run), seed, budget_s / 2, ["--yes"] * arguments.yes)).run()
+    (shrinker := Shrinker(runner, Result(name, run, round=arguments.round or ""), seed, budget_s / 2, ["--yes"] * arguments.yes)).run()
     is_unfinished, result = own.close(is_finished=not runner.is_cut_short), shrinker.result
     page = drafts.write(result, runner.directory)
     terminal.lines([f"{name}: {result.summary()}", *[f"on Ordeal's broker: {result.control}"] * bool(result.control)])

@@ -16,7 +16,7 @@ from ordeal.kafka.error_codes import Error
 from ordeal.kafka.primitives import Malformed
 from ordeal.kafka.security import LoginFailed
 from ordeal.situations.outcomes import NotReached, NoValidResponse, Unsupported
-from ordeal.situations.zookeeper_elections import ZooKeeperElections
+from ordeal.situations.zookeeper import ZooKeeper
 
 TIMEOUT_S = 20  # longer than any pause, so that a request is almost never left in flight
 METADATA_AGE_S = 0.03
@@ -59,7 +59,7 @@ class Cluster:
         self.outages = 0  # of all brokers at once
         self.failing_controller = 0  # the active controller, shortly before it is isolated
         self.are_verifications_late = False
-        self.zookeeper: ZooKeeperElections | None = None  # only if the brokers take no requests for reassignments
+        self.zookeeper: ZooKeeper | None = None  # only if the trial has started it
         self.effects: Counter[str] = Counter()  # by what was attempted and no nemesis verifies: how often it took effect
         self.has_tiered_storage = False
         self.tiered_topics: set[str] = set()
@@ -221,6 +221,11 @@ class Cluster:
         return self.partitions(at.topic, refresh).get(at.number, Roles())
 
     @property
+    def dates_metadata(self) -> bool:
+        """Whether an ISR of a known age can be read."""
+        return self.has_metadata_log or bool(self.zookeeper)
+
+    @property
     def reassigns(self) -> bool:
         return min(self.version("AlterPartitionReassignments"), self.version("ElectLeaders")) >= 0
 
@@ -240,7 +245,7 @@ class Cluster:
         """Makes each node the preferred replica, and requests a clean election."""
         roles = {at: self.roles(at, refresh=False) for at in leaders}
         orders = {at: sorted(roles[at].replicas, key=leader.__ne__) for at, leader in leaders.items()}
-        if self.zookeeper:  # there, a reassignment waits for every replica and blocks all later ones
+        if self.zookeeper and not self.reassigns:  # there, a reassignment waits for every replica and blocks all later ones
             in_order = [at for at in orders if orders[at] == roles[at].replicas]
             in_sync = {at: order for at, order in orders.items() if len(order) == len(roles[at].isr)}
             return self.zookeeper.elect({**in_sync, **dict.fromkeys(in_order)})
@@ -249,7 +254,7 @@ class Cluster:
         self.call(self.controller(), "ElectLeaders", {"TimeoutMs": 1000 * self.time_scale, "TopicPartitions": topics})
 
     def elect_preferred(self) -> None:
-        if self.zookeeper:
+        if self.zookeeper and not self.reassigns:
             known = {Partition(topic, n): roles for topic, found in self._topics.copy().items() for n, roles in found.items()}
             self.zookeeper.elect({at: None for at, roles in known.items() if roles.leader not in roles.replicas[:1]})
         elif self.elects:

@@ -144,11 +144,15 @@ class ComposedRounds(Rounds):
 
     def hold_records(self, leader: int, follower: int) -> Lasting:
         """The fetch responses of the leader X do not reach the follower Y."""
-        return self._faults(messages("Fetch", [leader], [follower], "hold", reply=True))
+        return self._faults(*(messages(api, [leader], [follower], "hold", reply=True) for api in self._apis_of_followers()))
 
     def hold_fetches(self, follower: int, leader: int) -> Lasting:
         """The fetch requests of the follower X do not reach the leader Y."""
-        return self._faults(messages("Fetch", [follower], [leader], "hold"))
+        return self._faults(*(messages(api, [follower], [leader], "hold") for api in self._apis_of_followers()))
+
+    def _apis_of_followers(self) -> list[str]:
+        """Before Kafka 2.7, a follower looks up where to truncate with a request of its own."""
+        return ["Fetch", *["OffsetForLeaderEpoch"] * self._cluster.uses_zookeeper]
 
     def hold_markers(self, node: int) -> Lasting:
         """The transaction markers of other brokers do not reach X."""

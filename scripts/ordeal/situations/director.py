@@ -40,12 +40,14 @@ class Director:
         self.served_share = 1.0  # the trial updates it
         self._cluster, self._journal, self._seed = cluster, journal, seed
         self._topics = (f"{wire.TOPIC}.{number}" for number in itertools.count(1))
-        self._is_faulting = self._is_healed = False
+        self._is_faulting = self._is_healed = self._keeps_topics = False
         self._threads: list[threading.Thread] = []
         self._recovered = threading.Event()
         self._error: Exception | None = None
 
     def start(self, situations: Collection[str], injector: Injector, servers: list[int]) -> None:
+        # The deletion of a tiered topic can block Apache Kafka for minutes (docs/evidence/findings.md), which would stall every episode.
+        self._keeps_topics = self._cluster.has_tiered_storage and not catalog.EPISODES.keys().isdisjoint(situations)
         if not self._cluster.guest_prefix:
             self._threads.append(self._thread(self._inject, ComposedRounds(injector, self._cluster, self._seed, servers)))
         self._threads += [self._thread(self._pursue, name) for name in situations if name in catalog.EPISODES]
@@ -80,7 +82,7 @@ class Director:
         if self._error:
             raise self._error
 
-    def _thread(self, work: Callable[..., object], *arguments: object) -> threading.Thread:
+    def _thread(self, work: Callable[..., None], *arguments: object) -> threading.Thread:
         def run() -> None:
             try:
                 work(*arguments)
@@ -145,11 +147,10 @@ class Director:
     def _inject(self, rounds: ComposedRounds) -> None:
         with contextlib.suppress(TimeIsUp):
             if not self._schedule:
-                self._walk(rounds, wire.TOPIC, CALM_START_S, self._choose_rounds(rounds))
+                self._compare(self._walk(rounds, wire.TOPIC, CALM_START_S, self._choose_rounds(rounds)))
             elif self._minimized_finding:
-                minimize(
-                    self._schedule[0], lambda text: self._run_listed(rounds, text)[self._minimized_finding], self._journal.record_failing
-                )
+                [text], sought = self._schedule, self._minimized_finding
+                minimize(text, lambda candidate: self._run_listed(rounds, candidate)[sought], self._journal.record_failing)
                 self._journal.record_minimized()
                 self.is_minimized = True
             else:
@@ -158,31 +159,42 @@ class Director:
 
     def _run_listed(self, rounds: ComposedRounds, text: str) -> Counter[str]:
         """Returns the findings of one round. It has a new topic, so it does the same in any schedule, and hides nothing from the next."""
-        before, topic = self._journal.findings.copy(), next(self._topics)
-        comparison = self._walk(rounds, topic, composed.STEP_S, [text])
-        comparison.join(COMPARISON_S * self._cluster.time_scale)
+        before = self._journal.findings.copy()
+        walk = self._walk(rounds, next(self._topics), composed.STEP_S, [text])
+        self._threads.append(comparison := self._thread(self._retire, walk, before.keys()))
+        comparison.join(COMPARISON_S * self._cluster.time_scale)  # a stalled partition must not stop the other rounds
         rounds.wait(0)
-        rounds.walk.end_tap()
-        found = self._journal.findings.copy() - before
-        if comparison.is_alive():  # it reports a stall if the partition has not recovered by the end of the trial
-            return found
-        if not (has_violations := any(subject.violations for subject in rounds.walk.subjects)):
-            wire.file_of(self._journal.run, topic).unlink(missing_ok=True)
+        walk.end_tap()
         with contextlib.suppress(NotReached):  # the next round reports a cluster that does not respond
-            if not (has_violations and found.keys() - before.keys()):  # the first segments that show a finding remain
-                rounds.walk.delete_topic()
             self._cluster.elect_preferred()
-        return found
+        return self._journal.findings.copy() - before
 
-    def _walk(self, rounds: ComposedRounds, topic: str, calm_s: float, names: Iterable[str]) -> threading.Thread:
-        """Runs rounds beside a new walk, and returns the thread that then compares its replicas."""
-        episode = Episode(self._cluster, topic, self._seed)
+    def _compare(self, walk: Walk) -> Exception | None:
+        return self._attempt(COMPARED, walk.episode, Comparison(walk).run)
+
+    def _retire(self, walk: Walk, earlier_findings: Collection[str]) -> None:
+        """The messages of a violation remain, and so does the first topic that shows a finding."""
+        if self._compare(walk) or self._cluster.faults_over.is_set():
+            return
+        if not any(subject.violations for subject in walk.subjects):
+            wire.file_of(self._journal.run, walk.episode.name).unlink(missing_ok=True)
+        elif len(self._journal.findings) > len(earlier_findings):
+            return
+        if not self._keeps_topics:
+            walk.delete_topic()
+
+    def _walk(self, rounds: ComposedRounds, topic: str, calm_s: float, names: Iterable[str]) -> Walk:
+        """Runs rounds beside a new walk. If that cannot begin, no further round runs."""
+        episode, began_ns = Episode(self._cluster, topic, self._seed), time.monotonic_ns()
         try:
             walk = rounds.walk = Walk(episode, self._journal)
             if MESSAGE in rounds.injector.verbs:
                 walk.tap_fetches(rounds.injector.nemesis, wire.file_of(self._journal.run, topic))
             walk.write_to_each()  # so that all replicas are fetching
-        except (NotReached, Violation) as reason:
+        except Violation as violation:
+            self._journal.record_violation(COMPARED, topic, violation, began_ns, episode.steps.copy())
+            raise TimeIsUp from violation
+        except NotReached as reason:
             self._journal.record_missed(COMPARED, str(reason))
             raise TimeIsUp from reason
         try:
@@ -192,8 +204,7 @@ class Director:
                     self._run_round(rounds, name)
         except TimeIsUp:
             self._recovered.wait()
-        self._threads.append(comparison := self._thread(self._attempt, COMPARED, episode, Comparison(walk).run))
-        return comparison
+        return walk
 
     @contextlib.contextmanager
     def _walking(self, walk: Walk) -> Iterator[None]:

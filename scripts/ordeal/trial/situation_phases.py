@@ -17,7 +17,7 @@ from ordeal.situations.cluster import Cluster
 from ordeal.situations.director import Director
 from ordeal.situations.episode import OFFLOAD
 from ordeal.situations.outcomes import Journal
-from ordeal.situations.zookeeper_elections import ZooKeeperElections
+from ordeal.situations.zookeeper import ZooKeeper
 from ordeal.targets.base import Target
 from ordeal.targets.external import ExternalCluster
 from ordeal.terminal import Terminal, count
@@ -77,9 +77,9 @@ class SituationPhases:
         cluster = Cluster(brokers, dial, target.patience, layout.REPLICATION_PORT, has_metadata_log)
         can_tier = target.spec.target == "kafka" and cluster.offers("ListOffsets", 8)
         cluster.has_tiered_storage = can_tier and settings.has_tiered_storage(target.spec.settings)
-        if target.controllers == "zookeeper" and not cluster.reassigns:
+        if target.controllers == "zookeeper":
             servers = [(target.address(node), layout.CONTROLLER_PORT) for node in target.metadata_nodes()]
-            cluster.zookeeper = ZooKeeperElections(servers, dial)
+            cluster.zookeeper = ZooKeeper(servers, dial)
         return cluster
 
     def _start_probes(self, run: Path) -> probes.Probes | None:

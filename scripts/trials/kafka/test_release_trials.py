@@ -1,15 +1,9 @@
 """Trials of older Kafka releases, with ZooKeeper or dedicated controllers, and of upgrades."""
 
 import json
-import shutil
-import subprocess
 
 import pytest
 from harness import events, ordeal, row, told, verdict
-
-from ordeal.errors import OrdealError
-from ordeal.targets.kafka import kafka_files
-from ordeal.toolchain import java_runtimes
 
 DEPOSED_LEADER = """
 cluster: {config: {zookeeper.session.timeout.ms: 4000, auto.leader.rebalance.enable: false}}
@@ -18,16 +12,6 @@ steps:
   - {id: deposed, when: 2s, do: net.partition, on: {from: leader(t/0), to: zookeeper}, params: {shape: link}, required: true,
      until: {event: partition.leader, where: {partition: 0, leader_epoch: '>0'}, timeout: 30s}}
 """
-
-
-@pytest.fixture(scope="module")
-def java_8():
-    try:
-        kafka_files.find_java("0.11.0.0")
-    except OrdealError as error:
-        if not shutil.which("micromamba"):
-            pytest.skip(f"{error.message}; {error.hint}")
-        subprocess.run(java_runtimes.install_command(8), check=True, capture_output=True)
 
 
 def passes(runs, *arguments):

@@ -10,8 +10,11 @@ import pytest
 import yaml
 from harness import ordeal, told, until, verdict
 
-from ordeal.hunt import symptoms
+from ordeal.hunt import schedules, symptoms
+from ordeal.situations import composed
 from ordeal.tail import Tail
+from ordeal.terminal import Terminal
+from ordeal.trial import options
 
 LIGHT = {"workload": {"name": "log", "rate": 50}}
 
@@ -34,6 +37,16 @@ def test_a_hunt_minimizes_a_planted_bug_and_its_control_passes(tmp_path):
     directory = Path(hunt["directory"], "findings", found["name"])
     assert yaml.safe_load((directory / "shrunk.yaml").read_text())["situations"] == ["rejected-batch"]
     assert "client->>n" in (directory / "draft.md").read_text()
+
+
+@pytest.mark.usefixtures("built")
+def test_trials_take_turns_so_that_no_kind_of_fault_is_in_all_of_them(tmp_path):
+    generator = schedules.Schedules(options.of_command("ordeal run"), [], 10, tmp_path, Terminal())
+    cases = [generator.generate(seed, number, ()) for number, seed in enumerate(range(7, 12))]
+    has_holds = [{"hold-metadata", "hold-records"} & composed.verbs_of(case.get("rounds")) for case in cases]
+    assert [len(verbs) for verbs in has_holds] == [2, 2, 2, 1, 2] and has_holds[3] == {"hold-records"}
+    assert [cases[number].get("situations") for number in (0, 1, 3)] == [["all"], ["replication"], ["replication"]]
+    assert set(cases[4].get("rounds")) == set(json.loads(schedules.CORPUS.read_text()).values())
 
 
 @pytest.mark.long
@@ -69,7 +82,7 @@ def test_steps_without_faults_pass_only_if_they_take_effect(tmp_path, step, take
 
 @pytest.mark.long
 def test_a_round_is_minimized_on_one_cluster(tmp_path):
-    text = "hold-markers n3, hold-records n1 n2, idle, elect n2, idle, end hold-markers n3"
+    text = "hold-markers n3, delay-records n1 n2, hold-fetches n1 n2, idle, elect n2, idle, end hold-markers n3"
     plan = plan_of(tmp_path, situations=["replication"], rounds=["idle", text])
     done = ordeal(tmp_path, "run", *plan, "--mutate", "repl.list_offsets_before_leso", "--time", "2m", "--fail-fast")
     assert done.returncode == 1, told(done)

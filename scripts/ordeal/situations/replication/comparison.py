@@ -3,7 +3,7 @@
 from collections import defaultdict
 
 from ordeal.situations.clients.logs import FOLLOWER_FETCH, Batch
-from ordeal.situations.outcomes import NotReached, require
+from ordeal.situations.outcomes import NotReached, Violation, require
 from ordeal.situations.replication.walk import CONSUMER, DEBUGGING_REPLICA, Subject, Walk
 
 
@@ -16,6 +16,15 @@ class Comparison:
         self._logs: dict[Subject, dict[int, list[Batch]]] = {}  # of the partitions that have their last record, by replica
 
     def run(self) -> None:
+        walk, episode = self._walk, self._walk.episode
+        if walk.under_replicated():
+            self._compare()  # the others need not wait for a replica that may never return
+            stalled = Violation("stalled", f"a replica of {episode.name} does not rejoin its ISR although the cluster is healthy")
+            episode.until(lambda: not walk.under_replicated(), stalled)
+        self._compare()
+        walk.record_coverage()
+
+    def _compare(self) -> None:
         episode = self._walk.episode
         self._logs = {subject: defaultdict(list) for subject in self._walk.write_to_each()}
         try:
@@ -29,7 +38,6 @@ class Comparison:
                 for node, batches in logs.items():
                     subject.positions[node] = 0
                     self._walk.on_delivered(subject, node, batches)
-        self._walk.record_coverage()
 
     def _unread(self, node: int) -> dict[Subject, int]:
         ends = {one: _end_of(logs[node]) for one, logs in self._logs.items() if node in one.model.roles.isr}

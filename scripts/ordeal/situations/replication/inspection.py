@@ -12,6 +12,11 @@ from ordeal.situations.replication.walk import DEBUGGING_REPLICA, ON_WIRE, TICK_
 
 STAMP_SETTING = "retention.bytes"
 STAMP_BASE = 10**15  # so that retention never acts
+Followers = Mapping[int, set[int]]  # those in the ISR, by partition
+
+
+def _followers(partitions: Mapping[int, Roles]) -> Followers:
+    return {number: set(roles.isr) - {roles.leader} for number, roles in partitions.items()}
 
 
 class Inspection:
@@ -26,7 +31,7 @@ class Inspection:
         per_node = [self.inspect_logs] * (self._cluster.version("Metadata") >= 7)  # from then on, it has leader epochs
         per_node += [self.inspect_metadata] * self._cluster.has_metadata_log
         loops = [functools.partial(inspect, node) for inspect in per_node for node in self._cluster.nodes]
-        return [*loops, *[self.inspect_fetches] * self._cluster.has_metadata_log]
+        return [*loops, *[self.inspect_fetches] * self._cluster.dates_metadata]
 
     def inspect_metadata(self, node: int) -> float:
         """Clients take an unknown topic for deleted, and reset their sequence numbers or positions."""
@@ -69,19 +74,25 @@ class Inspection:
 
     def inspect_fetches(self) -> float:
         """Stale metadata may list a replica that has left the ISR, so a suspicion is confirmed with metadata of a known age."""
-        if self._incomplete(self._cluster.partitions(self._topic), time.monotonic_ns()):
-            node = self._cluster.any_node()
-            since_ns = self._stamp_metadata(node)
-            for subject, text in self._incomplete(self._cluster.metadata(node, self._topic), since_ns).items():
+        if suspects := self._incomplete(_followers(self._cluster.partitions(self._topic)), time.monotonic_ns()):
+            for subject, text in self._incomplete(*self._dated_followers(suspects)).items():
                 with self._walk.checking(subject, ON_WIRE):
                     raise Violation("incomplete-isr", text)
         return TICK_S / 2 * self._cluster.time_scale
 
-    def _incomplete(self, partitions: Mapping[int, Roles], since_ns: int) -> dict[Subject, str]:
+    def _dated_followers(self, suspects: Iterable[Subject]) -> tuple[Followers, int]:
+        """Also returns a time at or after which the result was current."""
+        if zookeeper := self._cluster.zookeeper:
+            since_ns = time.monotonic_ns()
+            return zookeeper.followers_in_sync(self._topic, [one.model.at.number for one in suspects]), since_ns
+        since_ns = self._stamp_metadata(node := self._cluster.any_node())
+        return _followers(self._cluster.metadata(node, self._topic)), since_ns
+
+    def _incomplete(self, partitions: Followers, since_ns: int) -> dict[Subject, str]:
         found = {}
-        for number, roles in partitions.items() if self._walk.read_fetches() else ():
+        for number, followers in partitions.items() if self._walk.read_fetches() else ():
             with self._walk.checking(subject := self._walk.subjects[number]):
-                if not subject.violated and (text := subject.wire.incomplete(set(roles.isr) - {roles.leader}, since_ns)):
+                if not subject.violated and (text := subject.wire.incomplete(followers, since_ns)):
                     found[subject] = text
         return found
 

@@ -311,13 +311,14 @@ class Walk:
     def delete_topic(self) -> None:
         """A topic that remains only takes space, so an error is no reason to stop."""
         request = {"TopicNames": [self._topic], "TimeoutMs": 500 * self._cluster.time_scale}
-        self._cluster.call(self._cluster.controller(), "DeleteTopics", request)
+        with contextlib.suppress(NotReached):
+            self._cluster.call(self._cluster.controller(), "DeleteTopics", request)
         self._cluster.forget_topic(self._topic)
 
     def record_coverage(self) -> None:
         if not self._journal.reached["isr-inspected"]:
             self._journal.record_missed("isr-inspected", "no follower reported its log end after an election")
-        if not self._cluster.has_metadata_log and self.read_fetches():
+        if not self._cluster.dates_metadata and self.read_fetches():
             self._journal.record_missed(ON_WIRE, "checked only in part, because the age of the brokers' metadata cannot be proved")
         elif self.read_fetches():
             self._journal.record_reached(ON_WIRE)

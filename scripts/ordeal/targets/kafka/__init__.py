@@ -155,8 +155,8 @@ class KafkaBroker(Target):
 
     def _prepare_zookeeper(self, run: Path) -> None:
         servers = self.metadata_nodes()
-        for server in servers:
-            zookeeper.write_configuration(server, servers, self.folder(run, server))
+        for server in servers:  # situations never cut the power of ZooKeeper, and each of their elections takes several of its writes
+            zookeeper.write_configuration(server, servers, self.folder(run, server), syncs=not self.spec.situations)
         # With these pinned, as in the first step of Kafka's upgrade guide, both builds understand each other and can be rolled back.
         pinned = dict.fromkeys(("inter.broker.protocol.version", "log.message.format.version"), self.oldest.release.line) if self.upgraded else {}
         for node in self.nodes():

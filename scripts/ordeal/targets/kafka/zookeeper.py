@@ -40,10 +40,10 @@ def broker_properties(servers: list[int]) -> dict[str, str]:
     }
 
 
-def write_configuration(node: int, servers: list[int], directory: Path) -> None:
+def write_configuration(node: int, servers: list[int], directory: Path, syncs: bool = True) -> None:
     data = directory.resolve() / "data"
     ensemble = {f"server.{server}": f"{layout.node_address(server)}:{QUORUM_PORTS}" for server in servers if len(servers) > 1}
-    kafka_properties.write(directory, {**SETTINGS, "dataDir": data, **ensemble}, "zoo.cfg")
+    kafka_properties.write(directory, {**SETTINGS, "dataDir": data, "forceSync": "yes" if syncs else "no", **ensemble}, "zoo.cfg")
     (data / "myid").write_text(f"{node}\n")
 
 

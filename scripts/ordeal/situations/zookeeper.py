@@ -1,4 +1,4 @@
-"""Elects leaders as the tools of Kafka before 2.4 do: through the znodes that the controller watches."""
+"""The requests that situations send to Apache Kafka's ZooKeeper: reads of the ISR, and elections as the tools before 2.4 request them."""
 
 import contextlib
 import io
@@ -8,7 +8,7 @@ import socket
 import struct
 import threading
 import time
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
 from ordeal.kafka.admin import Dial, Endpoint
@@ -16,16 +16,17 @@ from ordeal.kafka.primitives import sized
 from ordeal.situations.outcomes import NotReached
 
 REASSIGNMENT, ELECTION = "/admin/reassign_partitions", "/admin/preferred_replica_election"
-CREATE, EXISTS, CLOSE = 1, 3, -11
+CREATE, EXISTS, GET_DATA, CLOSE = 1, 3, 4, -11
 NO_NODE, NODE_EXISTS = -101, -110
 ALL_PERMISSIONS = 31
 TIMEOUT_S, CONTROLLER_S, POLL_S = 5, 3, 0.02
 Orders = Mapping[Any, Sequence[int] | None]  # by topic and partition: the new order of its replicas, if it needs one
-Call = Callable[[int, bytes], int]
+Call = Callable[[int, bytes], tuple[int, bytes]]  # returns the error and the body of the response
+HEADER = struct.Struct(">iqi")  # of a response
 
 
-class ZooKeeperElections:
-    """It is thread-safe. The controller takes one request at a time, so concurrent ones are merged."""
+class ZooKeeper:
+    """It is thread-safe. The controller takes one request for elections at a time, so concurrent ones are merged."""
 
     def __init__(self, servers: Sequence[Endpoint], dial: Dial):
         self._servers, self._dial = servers, dial
@@ -43,13 +44,24 @@ class ZooKeeperElections:
                     if _request(call, REASSIGNMENT, [row | {"replicas": order} for row, order in rows if order]):
                         _request(call, ELECTION, [row for row, _ in rows])
 
+    def followers_in_sync(self, topic: str, numbers: Iterable[int]) -> dict[int, set[int]]:
+        """No result is older than the call, because a server applies all earlier transactions before it opens a session."""
+        found = {}
+        with self._session() as call:
+            for number in numbers:
+                error, body = call(GET_DATA, sized(f"/brokers/topics/{topic}/partitions/{number}/state".encode()) + b"\0")
+                if not error:
+                    state = json.loads(body[4 : 4 + int.from_bytes(body[:4])])
+                    found[number] = set(state["isr"]) - {state["leader"]}
+        return found
+
     @contextlib.contextmanager
     def _session(self) -> Iterator[Call]:
-        def call(operation: int, body: bytes) -> int:
-            error = struct.unpack_from(">iqi", _exchange(sock, received, struct.pack(">ii", 1, operation) + body))[2]
-            if error not in (0, NO_NODE, NODE_EXISTS):
+        def call(operation: int, body: bytes) -> tuple[int, bytes]:
+            response = _exchange(sock, received, struct.pack(">ii", 1, operation) + body)
+            if (error := HEADER.unpack_from(response)[2]) not in (0, NO_NODE, NODE_EXISTS):
                 raise NotReached(f"ZooKeeper returned the error {error}")
-            return int(error)
+            return error, response[HEADER.size :]
 
         try:
             with self._dial(random.choice(self._servers), TIMEOUT_S) as sock, sock.makefile("rb") as received:
@@ -57,7 +69,7 @@ class ZooKeeperElections:
                 _exchange(sock, received, struct.pack(">iqiq", 0, 0, 1000 * TIMEOUT_S, 0) + sized(bytes(16)) + b"\0")
                 yield call
                 call(CLOSE, b"")
-        except (OSError, struct.error) as error:
+        except (OSError, struct.error, json.JSONDecodeError) as error:
             raise NotReached(f"ZooKeeper sent no valid response: {error}") from error
 
 
@@ -67,10 +79,10 @@ def _request(call: Call, path: str, partitions: list[dict[str, Any]]) -> bool:
         return True
     name, data = sized(path.encode()), sized(json.dumps({"version": 1, "partitions": partitions}).encode())
     acl = struct.pack(">ii", 1, ALL_PERMISSIONS) + sized(b"world") + sized(b"anyone")
-    if call(CREATE, name + data + acl + struct.pack(">i", 0)):
+    if call(CREATE, name + data + acl + struct.pack(">i", 0))[0]:
         return False
     deadline = time.monotonic() + CONTROLLER_S
-    while call(EXISTS, name + b"\0") != NO_NODE and time.monotonic() < deadline:
+    while call(EXISTS, name + b"\0")[0] != NO_NODE and time.monotonic() < deadline:
         time.sleep(POLL_S)
     return True
 
