@@ -1,4 +1,4 @@
-"""Regenerates the starting corpus of `ordeal hunt`: PYTHONPATH=scripts python -m ordeal.dev.simulated_rounds
+"""Regenerates the starting corpus of `ordeal hunt`: PYTHONPATH=scripts python -m ordeal.validation.simulated_rounds
 
 Each mutation of replication is simulated under random steps that rounds also have. A failure is shrunk, and written as a round.
 """
