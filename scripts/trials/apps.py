@@ -15,6 +15,7 @@ from ordeal.locks import locked
 
 EXAMPLES = ROOT / "docs" / "examples" / "app"
 BUILT = ROOT / "build" / "examples"
+JAVA = ("java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")
 # Blocks the link to each broker in turn and then kills the instances, so that one dies between an output and its commit.
 HALFWAY = [
     step
@@ -70,9 +71,7 @@ def _build(language, tool, *arguments):
 
 def java(*arguments, project="java"):
     _build(project, "mvn", "-q", "-B", f"-DbuildDirectory={BUILT}/{project}", "process-classes")
-    return shlex.join(
-        ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", f"{BUILT}/{project}/classes:{BUILT}/{project}/lib/*", *arguments]
-    )
+    return shlex.join([*JAVA, "-cp", f"{BUILT}/{project}/classes:{BUILT}/{project}/lib/*", *arguments])
 
 
 def go(*arguments):

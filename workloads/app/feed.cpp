@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <fstream>
 #include <mutex>
 #include <nlohmann/json.hpp>
@@ -131,6 +132,7 @@ Status feed(const workload::LogConfig& config, const std::string& file, const st
   properties.emplace_back("delivery.timeout.ms", "0");
   // Batches are sent by flushing, because librdkafka spins through the last millisecond of every full linger.
   constexpr int kTickMs = 50;
+  constexpr int kRecordsPerTick = 15;  // below that, ticks become longer, because the brokers' work is per request
   properties.emplace_back("linger.ms", "1000");
   const auto count = [&progress](const client::Delivery& delivery) {
     ++(delivery.error.empty() ? progress.acknowledged : progress.failed);
@@ -140,13 +142,14 @@ Status feed(const workload::LogConfig& config, const std::string& file, const st
   const client::Time& time = client::kernel_time();
   std::string begun;
   for (Instant due = time.now(); !stop;) {
-    const Instant next_tick = time.now() + std::chrono::milliseconds(kTickMs);
+    const Duration gap = Duration(1s) / std::max(1, current_rate(file, config.rate));
+    const Duration tick = std::chrono::milliseconds(kTickMs);
+    const Instant next_tick = time.now() + std::clamp(kRecordsPerTick * gap, tick, 3 * tick);
     if (!producer || producer->fatal_error()) {  // as after an unclean election
       auto made = client::RdProducer::create(properties, count);
       if (!made) return fail(made.error());
       producer = std::move(*made);
     }
-    const Duration gap = Duration(1s) / std::max(1, current_rate(file, config.rate));
     for (; due <= time.now(); due += gap) {
       const std::optional<std::string> line = next_line(lines, begun);
       if (!line) continue;

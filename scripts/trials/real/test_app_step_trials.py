@@ -9,6 +9,13 @@ from harness import ordeal, told, verdict
 IGNORING = (", on_delivery=delivered", "")
 IDEMPOTENT = '{"enable.idempotence": True}'
 DYING = ('print("the commit failed:", error, flush=True)', 'batch.clear(); consumer.close(); print("bye", flush=True); time.sleep(999)')
+REMEMBERING = (
+    '        bill = {',
+    """        if os.path.exists(seen := f"{os.environ['ORDEAL_STATE_DIR']}/{order['id']}"):
+            continue
+        open(seen, "w").close()
+        bill = {""",
+)
 
 
 def run(directory, code, *arguments, promise="at-least-once", **declared):
@@ -36,13 +43,21 @@ def test_a_commit_after_a_rejected_write_is_found_with_its_step_and_its_cause(tm
         ([(IDEMPOTENT, '{"acks": 0}')], "Produce:retriable-error", "at-least-once", "Cause: the producer writes with acks=0"),
         ([(IDEMPOTENT, "{}")], "Produce:lost-response", "at-most-once", "repeated it without idempotence"),
         ([(IDEMPOTENT, '{"retries": 5}'), IGNORING], "Produce:unavailable", "at-least-once", "a write with NOT_ENOUGH_REPLICAS"),
+        ([IGNORING], "Produce:too-large", "at-least-once", "a write with MESSAGE_TOO_LARGE"),
+        ([REMEMBERING], "Produce:restart-before", "at-least-once", "something that outlives a crash"),
         ([DYING], "OffsetCommit:permanent-error", "at-least-once", "was LeaveGroup"),
     ],
-    ids=["no-flush", "acks-1", "acks-0", "no-idempotence", "few-retries", "dead-consumer"],
+    ids=["no-flush", "acks-1", "acks-0", "no-idempotence", "few-retries", "too-large", "marked-as-done", "dead-consumer"],
 )
 def test_a_mistake_fails_its_step(tmp_path, changes, step, promise, shown):
     output = run(tmp_path, 1, "--app-steps", step, command=apps.changed(tmp_path, "loop.py", *changes), promise=promise, patience_s=30)
     assert shown in output and f"add --app-steps {step}" in output
+
+
+@pytest.mark.long
+def test_a_consumer_that_does_not_wait_for_pending_offsets_is_named(tmp_path):
+    command = apps.changed(tmp_path, "transactional.py", ("read_committed", "read_uncommitted"))
+    assert "lacks RequireStable" in run(tmp_path, 1, command=command, steps=["EndTxn:delay"], promise="exactly-once", aborted=False)
 
 
 @pytest.mark.long

@@ -6,6 +6,7 @@
   <artifactId>example-spring</artifactId>
   <version>1</version>
   <properties>
+    <spring.version>4.2.0</spring.version>
     <buildDirectory>target</buildDirectory>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
@@ -14,7 +15,7 @@
     <dependency>
       <groupId>org.springframework.kafka</groupId>
       <artifactId>spring-kafka</artifactId>
-      <version>3.3.5</version>
+      <version>${spring.version}</version>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>

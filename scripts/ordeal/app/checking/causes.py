@@ -11,6 +11,7 @@ from ordeal.app.checking.checks import Finding
 from ordeal.app.checking.disruptions import Disruption, Disruptions
 from ordeal.app.declared.declaration import GROUP
 from ordeal.app.inputs import Fields
+from ordeal.app.logs import Partition
 from ordeal.app.recorded.evidence import Committed, Evidence, Input, Output
 from ordeal.app.recorded.transactions import UNIDENTIFIED
 from ordeal.terminal import count
@@ -48,7 +49,9 @@ class Causes:
         return signs
 
     def of_loss(self, finding: Finding) -> str:
-        return self._of_loss_in_logs(finding) or self.of_loss_on_wire(finding)
+        commit = finding.commit
+        skipped = commit and wire_causes.of_skip(self.evidence, self._during(finding.input.time_ms, commit.time_ms), commit)
+        return skipped or self._of_loss_in_logs(finding) or self.of_loss_on_wire(finding)
 
     def of_loss_on_wire(self, finding: Finding) -> str:
         """With acks=1, the leader may die shortly after the commit. Otherwise, a later fault belongs to the next step."""
@@ -81,7 +84,8 @@ class Causes:
             stop = self._stop_of(0, self._during(first.time_ms, second.time_ms))
             return "the application was stopped, and resumed from a point before an output that was already visible" if stop else ""
         if first.outcome != "plain":
-            return self._not_fenced(one, first, second) or self._not_fenced(one, second, first) or self._read_again(one, first, second)
+            causes = (of(one, *pair) for of in (self._pending_offset, self._not_fenced) for pair in ((first, second), (second, first)))
+            return next(filter(None, causes), "") or self._read_again(one, first, second)
         commit = self.evidence.passing(one)
         if commit and commit.time_ms <= second.time_ms:
             return ""
@@ -125,6 +129,18 @@ class Causes:
         return [other for other in counted if other.id not in poisoned]
 
     def of_stall(self, finding: Finding) -> str:
+        return self._poison_before(finding) or self._abandoned(finding.input.places[0][:2])
+
+    def _abandoned(self, partition: Partition) -> str:
+        """Recognizes an owner that went on committing its other partitions."""
+        owner = next((one.instance for one in self.evidence.last_activities if partition in one.stalled), 0)
+        since_ms = max(self._commit_times.get(partition, [0])[-1], *(run.from_ms for run in self.evidence.steps), 0)
+        later = [one for one in self.evidence.commits if one.instance == owner and one.time_ms > since_ms + RESUMED_MS]
+        if not (owner and later and since_ms):
+            return ""
+        return f"instance {owner} owns {partition[0]}/{partition[1]} and has stopped consuming it, but it still commits other partitions"
+
+    def _poison_before(self, finding: Finding) -> str:
         """Recognizes a poison record after which nothing in its partition has an output."""
         evidence, poisoned = self.evidence, set(self.evidence.poisoned)
         own = [one for one in evidence.visible_inputs if one.places[0][:2] == finding.input.places[0][:2]]
@@ -172,6 +188,22 @@ class Causes:
         if first_ns is None:
             return 0
         return sum(self.evidence.monotonic_ns(one.to_ms) < first_ns for one in checks.reordered(self.evidence, by_writer=True))
+
+    def of_reordering(self, finding: Finding) -> str:
+        assert finding.other
+        early, late = finding.outputs
+        if early.producer >= 0 and (early.producer, early.epoch) == (late.producer, late.epoch):
+            return "one idempotent producer wrote both, so the application sent them in this order"
+        return "" if self.reordered_before_faults else wire_causes.of_reordering(self._during(finding.other.time_ms, late.time_ms), early)
+
+    def _pending_offset(self, one: Input, stale: Output, fresh: Output) -> str:
+        """Recognizes `fresh` as the output of a new owner that began while the earlier owner's transaction had offsets, but no outcome."""
+        evidence, commit = self.evidence, atomicity.offset_in(self.evidence, stale, one)
+        if not commit or not atomicity.covers(commit, one) or stale.producer == fresh.producer:
+            return ""
+        decided_ms = evidence.transactions[stale.transaction].time_ms
+        faults = [fault for fault in self._during(commit.time_ms, decided_ms) if commit.instance in fault.instances]
+        return wire_causes.of_pending_offset(evidence, faults) if commit.time_ms < fresh.time_ms < decided_ms + SLACK_MS else ""
 
     def _not_fenced(self, one: Input, stale: Output, fresh: Output) -> str:
         """Recognizes `stale` as the output of an instance that lost the partition during a fault, and could still commit afterwards."""

@@ -108,11 +108,9 @@ class Explainer:
     def reordered(self, finding: Finding) -> Explanation:
         assert finding.other
         early, late = finding.outputs
-        cause, notes = "", []
-        if early.producer < 0:
+        cause, notes = self.causes.of_reordering(finding), []
+        if early.producer < 0 and not cause:
             notes.append("The producer is not idempotent, so its own retries can change the order too (enable.idempotence).")
-        elif (early.producer, early.epoch) == (late.producer, late.epoch):
-            cause = "one idempotent producer wrote both, so the application sent them in this order"
         if before := self.causes.reordered_before_faults:
             notes.append(f"{count(before, 'input')} had outputs out of order before the first fault.")
         what = f"{self._input(finding.input)} follows input {finding.other.id}, but its output comes first"
@@ -141,6 +139,8 @@ class Explainer:
         lines = []
         for one in (one for one in self.evidence.last_activities if instance in (0, one.instance)):
             last = f"The last request of instance {one.instance}, apart from fetches, heartbeats and lookups, was {one.request}"
+            stalled = ", ".join(f"{topic}/{number}" for topic, number in one.stalled)
+            lines += [f"Instance {one.instance} owns {stalled}, where inputs are waiting."] * bool(stalled)
             lines += [f"{last} at {self._at(one.request_ms)}."] * bool(one.request)
             lines += [f"The log of instance {one.instance} ends with: {' | '.join(one.log)}"] * bool(one.log)
         return lines

@@ -1,7 +1,7 @@
 """Derives causes from what the message proxy has seen and done. A function returns an empty string unless that shows the cause."""
 
 from ordeal.app.checking.disruptions import Disruption
-from ordeal.app.recorded.evidence import Evidence, Output
+from ordeal.app.recorded.evidence import Committed, Evidence, Output
 
 FAILED = "failed with "
 
@@ -24,6 +24,37 @@ def of_loss(evidence: Evidence, faults: list[Disruption], instance: int) -> str:
         if fault.outcome == "dropped" and fault.message.endswith("request") and _of_writes([fault], instance):
             return f"the application {done} before the output was acknowledged, and the write never reached the broker"
     return ""
+
+
+def of_skip(evidence: Evidence, faults: list[Disruption], commit: Committed) -> str:
+    """Recognizes an input whose write died with an instance, and which the next incarnation committed. `faults` are as in of_loss()."""
+    dropped = [one for one in _of_writes(faults, commit.instance) if one.outcome == "dropped" and one.message.endswith("request")]
+    kills = [one for one in faults if one.kind == "proc.kill" and any(map(one.begins_during, dropped))]
+    if not (commit.instance and any(one.to_ns < evidence.monotonic_ns(commit.time_ms) for one in kills)):
+        return ""
+    return (
+        f"instance {commit.instance} was killed before its output was written, and after its restart it committed the input without "
+        "an output, so something that outlives a crash has marked the input as done"
+        + f" (it has state: {evidence.sign_of_state})" * bool(evidence.sign_of_state)
+    )
+
+
+def of_pending_offset(evidence: Evidence, faults: list[Disruption]) -> str:
+    """`faults` hit the owner of a partition between its offset commit in a transaction and the end of that transaction."""
+    if evidence.stable_offsets != [False] or not faults:
+        return ""
+    return (
+        "the offset was pending in an open transaction when the partition was assigned again, and the consumer does not wait for "
+        "such offsets (its OffsetFetch lacks RequireStable, KIP-447)"
+    )
+
+
+def of_reordering(faults: list[Disruption], early: Output) -> str:
+    """`faults` were active between the write of an input and its output, which `early` has overtaken."""
+    failed = [one for one in _of_writes(faults, 0) if one.outcome.startswith(FAILED)]
+    if early.producer >= 0 or not failed:
+        return ""
+    return f"a write {failed[-1].outcome}, and a later one overtook its retry, because the producer is not idempotent (enable.idempotence)"
 
 
 def of_duplicate(faults: list[Disruption], first: Output) -> str:

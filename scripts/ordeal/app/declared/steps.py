@@ -12,6 +12,7 @@ ALL, REQUEST = "all", "app.request"
 VERBS = (REQUEST, "net.partition", "proc.kill", "proc.pause", "proc.restart", "proc.start")
 HELP = "docs/reference/application-steps.md describes the steps"
 OUTAGE_S, TIME_S = 20, 180
+RATE = 100  # inputs per second after the warm-up, by default. A step holds a request, so more inputs would only slow the recovery.
 ALWAYS = ("sigterm", "coordinator-loading", "unavailable", "outage")  # without --time, also after TIME_S
 OF_REQUESTS = {
     "kill-before": "the instance is killed before {request} reaches the broker",
@@ -23,6 +24,8 @@ OF_REQUESTS = {
     "delay": "{request} is delayed until the instance has lost its partitions",
     "pause-before": "the instance is paused, and loses its partitions, before {request} reaches the broker",
     "unavailable": f"{{request}} fails with a retriable error for {OUTAGE_S} s",
+    "too-large": "{request} fails with MESSAGE_TOO_LARGE, also if its batches are split, and then the instance is killed",
+    "restart-before": "all instances are killed before {request} of one reaches the broker, and that one restarts first",
 }
 OF_INSTANCES = {
     "kill": "an instance is killed while it processes records",
@@ -79,8 +82,8 @@ COMMITS = ("OffsetCommit", "TxnOffsetCommit", "EndTxn", "ShareAcknowledge")
 PER_TOPIC = ("kill-before", "permanent-error")  # of Produce
 # A short trial gets the steps that find the most mistakes. The others follow in a random order, so that seeds complement each other.
 FIRST = ("kill-before", "permanent-error", "service-stall", "kill", "pause-after", "lost-response", "sigterm", "service-kill",
-         "leader-failover", "pause", "retriable-error", "coordinator-loading", "unavailable", "outage", "kill-after",
-         "scale-out")  # fmt: skip
+         "leader-failover", "retriable-error", "delay", "restart-before", "too-large", "pause", "coordinator-loading", "unavailable",
+         "outage", "scale-out", "coordinator-failover", "kill-after")  # fmt: skip
 
 
 class Step(NamedTuple):
@@ -96,7 +99,8 @@ class Step(NamedTuple):
     @property
     def error(self) -> str:
         api = APIS.get(self.api, Api(()))
-        return {"permanent-error": api.permanent, "retriable-error": api.retriable, "unavailable": api.retriable}.get(self.failure, "")
+        errors = {"permanent-error": api.permanent, "too-large": "MESSAGE_TOO_LARGE"}
+        return api.retriable if self.failure in ("retriable-error", "unavailable") else errors.get(self.failure, "")
 
     @property
     def description(self) -> str:
@@ -127,7 +131,8 @@ def listed(app: App, apis: Mapping[str, Collection[str]], topics: Mapping[str, C
     found += [Step("", "", failure, service) for failure in OF_SERVICES for service in app.service_commands]
 
     def rank(step: Step) -> tuple[int, float]:
-        if step.api in ("", "Produce", *COMMITS) and step.failure in FIRST:
+        is_quick = step.failure in ("lost-response", "retriable-error") and not APIS[step.api].trigger
+        if is_quick or (step.api in ("", "Produce", *COMMITS) and step.failure in FIRST):
             return 0, FIRST.index(step.failure)
         return 1 if step.failure in ERRORS else 2, random.Random(f"{seed} {step.name}").random()
 

@@ -92,6 +92,7 @@ class LastActivity(NamedTuple):
     request: str  # empty without the message proxy
     request_ms: int
     log: Sequence[str]
+    stalled: Sequence[Partition] = ()  # the partitions that it owns, and in which inputs are waiting
 
 
 class StageAnomaly(NamedTuple):
@@ -151,6 +152,7 @@ class Evidence:
     last_activities: list[LastActivity] = field(default_factory=list)  # of the instances that have not recovered
     acks: list[int] = field(default_factory=list)  # the values in the first Produce requests
     isolation_levels: list[int] = field(default_factory=list)  # those in the first Fetch requests
+    stable_offsets: list[bool] = field(default_factory=list)  # the values of RequireStable in the first OffsetFetch requests
     chain: list[str] = field(default_factory=list)  # the intermediate topics, if every input passes them in this order
     stage_anomalies: list[StageAnomaly] = field(default_factory=list)
 

@@ -10,9 +10,8 @@ from typing import Any
 
 from ordeal import paths
 from ordeal.app import inputs
-from ordeal.app.declared import services
+from ordeal.app.declared import services, steps
 from ordeal.app.declared.declaration import HTTP_SINK, App
-from ordeal.app.declared.steps import REQUEST
 from ordeal.app.logs import Logs
 from ordeal.app.recorded import stages, stored
 from ordeal.app.recorded.baseline import Baseline
@@ -79,7 +78,7 @@ class AppPhases:
         self._faults_from_ms = 0
         self._wall_to_monotonic_ns = time.monotonic_ns() - time.time_ns()
         self.clocks = BrokerClocks(self._wall_to_monotonic_ns)
-        self.wire = Wire(self.instances.numbers) if REQUEST in self.spec.faults else None
+        self.wire = Wire(self.instances.numbers) if steps.REQUEST in self.spec.faults else None
         target.injectors = (*target.injectors, *filter(None, [self.wire]))
         self.steps: StepRunner | None = None
         self._recovery: Recovery | None = None
@@ -209,6 +208,8 @@ class AppPhases:
                 raise self._diagnosed(error, connections) if isinstance(error, Silent) else error from None
 
         self.until(works, "warm-up", "running the application without faults")
+        if pacer and self.app.steps:
+            self.app.rate = min(self.app.rate, steps.RATE)
         self.feed.set_rate(self.app.rate)
         self.warmup.proposed += pacer.proposed if pacer else []
         self._prepare_recovery()

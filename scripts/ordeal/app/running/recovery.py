@@ -42,6 +42,7 @@ class Recovery:
         self._absences: list[Absence] = []
         self._unknown: list[str] = []
         self._stalled: set[int] = set()
+        self._owners: dict[Partition, int] = {}  # of the partitions in which inputs are waiting
         self.begin()
 
     def begin(self) -> None:
@@ -80,8 +81,8 @@ class Recovery:
     def is_stalled(self, logs: Logs, waiting: Collection[Partition]) -> bool:
         """Whether the owners of these partitions have stopped trying."""
         owners = next((one.owners for one in reversed(logs.generations[self._app.group])), {})
-        self._stalled = {self._instances.by_client_host.get(owners.get(of, ""), 0) for of in waiting}
-        self._stalled = set(self._regular) if 0 in self._stalled else self._stalled
+        self._owners = {of: self._instances.by_client_host.get(owners.get(of, ""), 0) for of in waiting}
+        self._stalled = set(self._regular if 0 in self._owners.values() else self._owners.values())
         return self._are_silent(self._stalled, logs) and not logs.open_topics()
 
     def _are_silent(self, instances: Collection[int], logs: Logs) -> bool:
@@ -101,7 +102,8 @@ class Recovery:
         for instance in sorted(self._stalled | {one.instance for one in self._absences}):
             at_ns, api = self._last_request(instance)
             lines = [line.strip()[:LOG_WIDTH] for line in last_lines(self._instances.log(instance), LOG_LINES).splitlines()]
-            found.append(LastActivity(instance, api, wall_ms(at_ns), lines))
+            stalled = sorted(of for of, owner in self._owners.items() if owner == instance)
+            found.append(LastActivity(instance, api, wall_ms(at_ns), lines, stalled))
         return found
 
     def describe(self, evidence: Evidence) -> None:

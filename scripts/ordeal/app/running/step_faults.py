@@ -88,7 +88,7 @@ class StepFaults:
 
     def _of_request(self, step: Step) -> None:
         action, _, moment = step.failure.partition("-")
-        outcome = step.error or {"lost": "lose_response", "kill": "drop"}.get(action, "hold")
+        outcome = step.error or {"lost": "lose_response", "kill": "drop", "restart": "drop"}.get(action, "hold")
         reply = action == "lost" or moment == "after" or (action == "delay" and steps.APIS[step.api].failures == steps.OF_READS)
         if reply and step.api == "Produce" and self._wire.acks == [0]:
             raise NotReached("with acks=0, there is no response")
@@ -102,6 +102,14 @@ class StepFaults:
                 self._let_run_ahead(until_commit=step.api == "Produce")
                 of_process.enter_context(self._active("proc.kill"))
                 of_process.callback(self._groups.expire, self._instance, with_static=False)
+            elif action == "restart":
+                self._let_run_ahead(until_commit=True)
+                self._kill_stage(step.stage, of_process)
+            elif step.failure == "too-large":
+                self._let_run_ahead(until_commit=True)
+                with contextlib.suppress(NotReached):  # it may have exited on the error
+                    of_process.enter_context(self._active("proc.kill"))
+                    of_process.callback(self._groups.expire, self._instance, with_static=False)
             elif action == "pause":
                 of_process.enter_context(self._active("proc.pause"))
                 self._lose_partitions()
@@ -112,6 +120,22 @@ class StepFaults:
             elif action == "permanent" and step.api == "OffsetFetch":  # a broker that denies it also denies the heartbeats
                 self.wait(RUN_AHEAD_S)
                 self._groups.expire(self._instance)
+
+    def _kill_stage(self, stage: str, restarts: contextlib.ExitStack) -> None:
+        """The instance restarts alone, so that it gets its own partitions back with any assignor."""
+        peers = [one for one in sorted(self._groups.instances() - {0, self._instance}) if self._app.stage_of(one) == stage]
+        for one in peers:
+            restarts.enter_context(self._active("proc.kill", host_of(one)))
+        restarts.callback(self._await_work)
+        restarts.enter_context(self._active("proc.kill"))
+        for one in (self._instance, *peers):
+            restarts.callback(self._groups.expire, one)
+
+    def _await_work(self) -> None:
+        before = self._work([self._instance])
+        self._progress.mark(needs_commits=True)
+        self.wait(self._app.start_s, lambda: self._work([self._instance]) > before)
+        self.wait(HELD_S, self._progress.has_passed)
 
     def _let_run_ahead(self, until_commit: bool) -> None:
         """An application that does not wait for the outcome gets the time to commit."""

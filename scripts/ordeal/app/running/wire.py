@@ -69,7 +69,7 @@ class Wire(Injector):
         self._samples = {
             (instance, api): self._interceptor.add(Rule("expect", api, "", "", faults.REQUESTS_MAX, False, hosts=(host_of(instance),)))
             for instance in self._instances
-            for api in ("Produce", "Fetch")
+            for api in ("Produce", "Fetch", "OffsetFetch")
         }
 
     def close(self) -> None:
@@ -98,6 +98,7 @@ class Wire(Injector):
     def describe(self, evidence: Evidence) -> None:
         evidence.acks = self.acks
         evidence.isolation_levels = sorted({request.get("IsolationLevel", 0) for request in self._sampled("Fetch", self._instances)})
+        evidence.stable_offsets = sorted({bool(request.get("RequireStable")) for request in self._sampled("OffsetFetch", self._instances)})
 
     def requests(self, instance: int) -> dict[str, Requests]:
         """Returns those since the start of the trial, by API."""

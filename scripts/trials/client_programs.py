@@ -1,0 +1,102 @@
+"""Builds a program with a chosen release of its client library, and runs default trials of it."""
+
+import hashlib
+import os
+import shlex
+import shutil
+import subprocess
+import sys
+import time
+from dataclasses import dataclass
+from pathlib import Path
+
+from apps import BUILT, EXAMPLES, JAVA
+from harness import ordeal, told, verdict
+
+from ordeal.locks import locked
+
+AT_LEAST_ONCE, EXACTLY_ONCE = "at-least-once", "exactly-once"
+GO_MODULES = {"franz-go": "github.com/twmb/franz-go", "sarama": "github.com/IBM/sarama", "kafka-go": "github.com/segmentio/kafka-go"}
+
+
+def _call(directory, *arguments):
+    done = subprocess.run(arguments, cwd=directory, capture_output=True, text=True, env=os.environ | {"CGO_ENABLED": "0"})
+    assert done.returncode == 0, told(done)
+
+
+@dataclass(frozen=True)
+class Program:
+    library: str  # its name in its registry; a Java program that has no Spring gets Kafka's clients and Streams
+    release: str
+    source: Path
+    arguments: str = ""
+    guarantee: str = AT_LEAST_ONCE
+    changes: tuple[tuple[str, str], ...] = ()  # replacements in the source
+
+    @property
+    def name(self):
+        variant = hashlib.sha256(f"{self._text()} {self.arguments}".encode()).hexdigest()[:6]
+        return f"{self.library}-{self.release}-{self.guarantee}-{variant}"
+
+    def _text(self):
+        text = self.source.read_text()
+        for old, new in self.changes:
+            assert old in text, f"{self.source} lacks {old!r}"
+            text = text.replace(old, new)
+        return text
+
+    def command(self):
+        home = BUILT / "clients" / self.name
+        with locked(home):
+            if not (built := home / "command").exists():
+                (file := home / self.source.name).write_text(self._text())
+                build = {".py": self._python, ".java": self._java, ".go": self._go, ".mjs": self._node}[file.suffix]
+                built.write_text(shlex.join(map(str, build(home, file))))
+        return f"{built.read_text()} {self.arguments}".strip()
+
+    def _python(self, home, file):
+        _call(home, sys.executable, "-m", "venv", "--without-pip", "venv")
+        _call(home, sys.executable, "-m", "pip", "--python", "venv", "install", "-q", f"{self.library}=={self.release}")
+        return home / "venv" / "bin" / "python", file
+
+    def _java(self, home, file):
+        project, setting = ("spring", "spring.version") if self.library == "spring-kafka" else ("java", "kafka.version")
+        options = (f"-D{setting}={self.release}", f"-DbuildDirectory={home}", f"-DoutputDirectory={home}/lib")
+        _call(EXAMPLES / project, "mvn", "-q", "-B", *options, "dependency:copy-dependencies")
+        _call(home, "javac", "-cp", "lib/*", file)
+        return *JAVA, "-cp", f"{home}:{home}/lib/*", file.stem
+
+    def _go(self, home, _):
+        (home / "go.mod").write_text(f"module example\n\nrequire {GO_MODULES[self.library]} v{self.release}\n")
+        _call(home, "go", "build", "-mod=mod", "-buildvcs=false", "-o", "service", ".")
+        return [home / "service"]
+
+    def _node(self, home, file):
+        _call(home, "npm", "install", "--silent", "--no-audit", "--prefix", home, f"{self.library}@{self.release}")
+        return shutil.which("node"), file
+
+    def trial(self, directory, *options):
+        """Returns the verdict. A trial that has one in `directory` is not repeated."""
+        runs = directory / "_".join([self.name, *(option.lstrip("-") for option in options)])
+        if not (runs / "latest" / "verdict.json").exists():
+            runs.mkdir(parents=True, exist_ok=True)
+            arguments = ("--app", self.command(), "--promise", self.guarantee, "--seed", str(time.time_ns() // 10**6), *options)
+            done = ordeal(runs, "run", *arguments, timeout_s=1200)
+            (runs / "output.log").write_text(told(done))
+            if done.returncode not in (0, 1, 2):
+                return {"verdict": f"exit code {done.returncode}", "violations": [], "app_steps": []}
+        return verdict(runs)
+
+
+def explanations(found):
+    """Returns the lines of the first explanation of each violated property."""
+    return {one["property"]: one["story"] for one in reversed(found["violations"]) if one["status"] == "violated"}
+
+
+def step_of(explanation):
+    """Returns an empty string for a violation that needs no fault."""
+    return explanation[-1].partition("--app-steps ")[2]
+
+
+def outcome(found):
+    return f"{found['verdict'].upper()} ({sum(bool(step['reached']) for step in found['app_steps'])} of {len(found['app_steps'])} steps)"
