@@ -88,6 +88,8 @@ nav:
       - evidence/benchmarks.md
       - evidence/default-trials.md
       - evidence/hunts.md
+      - evidence/client-libraries.md
+      - evidence/client-bugs.md
       - evidence/known-bugs.md
       - evidence/findings.md
       - evidence/kafka-bugs.md

@@ -7,7 +7,7 @@ from test_app import spec_of
 from ordeal.app.declared import steps
 from ordeal.app.declared.declaration import App
 from ordeal.app.recorded import stages
-from ordeal.app.recorded.evidence import StepRun
+from ordeal.app.recorded.evidence import LastActivity, StepRun
 from ordeal.app.running import step_runner
 from ordeal.commands import run
 from ordeal.errors import OrdealError
@@ -109,6 +109,85 @@ def test_a_lost_response_explains_a_duplicate_only_without_idempotence(producer)
     recording.output(0, producer=producer)
     recording.commit(1)
     assert ("repeated it without idempotence" in explanation(recording.assess("at-most-once"))) == (producer < 0)
+
+
+@pytest.mark.parametrize("acks", [0, -1])
+def test_losses_without_a_fault_look_deliberate_unless_writes_are_not_acknowledged(acks):
+    recording = Recording(5)
+    recording.output(0, 4)
+    recording.commit(5)
+    assert ("while no fault was active" in explanation(recording.assess("at-least-once", acks=[acks]))) == bool(acks)
+
+
+def test_a_write_that_fails_after_the_commit_does_not_explain_the_loss():
+    recording = losing("proc.kill", "n1")
+    recording.now += 1000
+    recording.fault("app.request", "c101", 50, "Produce failed with NOT_LEADER_OR_FOLLOWER")
+    assert "Cause: the producer writes with acks=1" in explanation(recording.assess("at-least-once", acks=[1]))
+
+
+@pytest.mark.parametrize("is_restarted", [True, False])
+def test_a_loss_is_blamed_on_surviving_state_only_if_the_next_incarnation_committed_it(is_restarted):
+    recording = Recording(3)
+    recording.assign(1)
+    recording.output(0, 2)
+    recording.fault("app.request", "c101", 250, "Produce dropped")
+    actions = [lambda: recording.fault("proc.kill", "c101", 50), lambda: recording.commit(3)]
+    for action in actions[:: 1 if is_restarted else -1]:
+        action()
+    found = explanation(recording.assess("at-least-once"))
+    assert ("outlives a crash" in found, "before the output was acknowledged" in found) == (is_restarted, not is_restarted)
+
+
+@pytest.mark.parametrize("killed", ["c101", "c102"])
+def test_an_aborted_output_that_is_not_repeated_after_a_restart_is_blamed_on_surviving_state(killed):
+    recording = Recording(2)
+    recording.assign(1)
+    recording.transaction([0], 1, "abort")
+    recording.fault("proc.kill", killed, 50)
+    recording.transaction([1], 2)
+    assert ("outlives a crash" in explanation(recording.assess("at-least-once"))) == (killed == "c101")
+
+
+@pytest.mark.parametrize(("stable", "host", "is_named"), [([False], "c101", True), ([True], "c101", False), ([False], "c102", False)])
+def test_a_pending_offset_explains_a_duplicate_only_if_the_consumer_does_not_wait_for_it(stable, host, is_named):
+    recording = Recording(1)
+    recording.assign(1)
+    recording.output(0, producer=1, transactional=True)
+    recording.commit(1, producer=1, transactional=True)
+    recording.fault("app.request", host, 500, "EndTxn held")
+    recording.assign(2)
+    recording.transaction([0], 1, producer=2)
+    recording.end(1)
+    assert ("lacks RequireStable" in explanation(recording.assess("exactly-once", stable_offsets=stable))) == is_named
+
+
+@pytest.mark.parametrize(
+    ("producer", "outcome", "is_named"), [(-1, "failed with X", True), (7, "failed with X", False), (-1, "held", False)]
+)
+def test_a_failed_write_explains_a_reordering_only_without_idempotence(producer, outcome, is_named):
+    recording = Recording(2)
+    recording.fault("app.request", "c101", 50, f"Produce {outcome}")
+    recording.output(1, 0, producer=producer)
+    recording.commit(2)
+    assert ("overtook its retry" in explanation(recording.assess("at-least-once"))) == is_named
+
+
+@pytest.mark.parametrize("after_fault", [True, False])
+def test_a_duplicate_within_a_transaction_is_blamed_on_a_fault_only_if_none_precedes_the_faults(after_fault):
+    recording = Recording(1)
+    actions = [lambda: recording.fault("proc.kill", "n1", 50), lambda: recording.transaction([0, 0], 1)]
+    for action in actions[:: 1 if after_fault else -1]:
+        action()
+    found = explanation(recording.assess("exactly-once"))
+    assert ("delivered it again" in found, "broker n1 killed" in found) == (after_fault, after_fault)
+
+
+@pytest.mark.parametrize(("fetch_s", "heartbeat_s", "is_named"), [(2, 40, True), (40, 40, False), (2, 2, False)])
+def test_an_owner_that_only_sends_heartbeats_explains_a_stall(fetch_s, heartbeat_s, is_named):
+    owner = LastActivity(1, "", 0, [], [("app-in", 0)], 1000 * fetch_s, 1000 * heartbeat_s)
+    found = explanation(Recording(1).assess("at-least-once", recovery="stuck", last_activities=[owner]))
+    assert "Instance 1 owns app-in/0" in found and ("but no Fetch since" in found) == is_named
 
 
 def test_a_loss_belongs_to_the_step_in_which_it_was_committed():

@@ -4,11 +4,12 @@ PYTHONPATH=scripts .venv/bin/python scripts/trials/app_bugs.py DIRECTORY [--jobs
 It resumes from the trials in DIRECTORY, and writes the results to docs/evidence/client-bugs.md.
 """
 
+import re
 from dataclasses import dataclass, replace
 from pathlib import Path
 
 from app_libraries import JAVA, LOOPS
-from client_programs import AT_LEAST_ONCE, EXACTLY_ONCE, Program
+from client_programs import AT_LEAST_ONCE, EXACTLY_ONCE, Program, explanations, outcome, record, step_of
 
 OWN = Path(__file__).with_name("programs")
 STREAMS = Program("kafka-streams", "", OWN / "Stateful.java", guarantee=EXACTLY_ONCE)
@@ -26,6 +27,7 @@ LISTENER = (
 WITHOUT_TRANSACTIONS = (
     ('transactional_id=os.environ["ORDEAL_TRANSACTIONAL_ID"] if is_transactional else None', 'acks="all"'),
     ('    isolation_level="read_committed" if is_transactional else "read_uncommitted",\n', ""),
+    ("while True:", "sys.excepthook = lambda *error: (sys.__excepthook__(*error), os._exit(1))\nwhile True:"),  # its exit can hang
 )
 WHOLE_POLL = (
     ("(BatchMessageListener<String, String>) orders -> orders.stream()", "new BatchMessageListener<String, String>() {\n"
@@ -55,17 +57,17 @@ class Bug:
 
 BUGS = [
     Bug("KAFKA-19479", "`flush()` returns before the parts of a split batch are written, and Streams commits.", "4.1.0",
-        Program("kafka-streams", "4.2.0", JAVA / "Streams.java", "at_least_once", changes=(LINGERING,)), f"{REJECTED} with MESSAGE_TOO_LARGE"),
+        Program("kafka-streams", "4.2.0", JAVA / "Streams.java", "at_least_once", changes=(LINGERING,)), "write with MESSAGE_TOO_LARGE"),
     Bug("KAFKA-20685", "After a crash, a stale checkpoint preserves uncommitted state.", "4.1.2",
         replace(STREAMS, release="4.2.2", arguments="deduplicate"), "outlives a crash"),
     Bug("KAFKA-14172", "A task that was a standby in between reads stale values from its cache.", "3.4.0",
-        replace(STREAMS, release="3.4.1", arguments="count"), "has lost state"),
+        replace(STREAMS, release="3.9.1", arguments="count"), "has lost state"),
     Bug("KAFKA-13598", "The producer is not idempotent, although that is the documented default.", "3.1.0",
         LOOPS["kafka-clients", AT_LEAST_ONCE], "is not idempotent"),
     Bug("spring-kafka 4439", "A listener of `ConsumerRecords` does not seek back after a rollback.", "4.0.5",
-        replace(LOOPS["spring-kafka", EXACTLY_ONCE], release="4.0.6", changes=WHOLE_POLL), f"{REJECTED}|continued without writing it again"),
+        replace(LOOPS["spring-kafka", EXACTLY_ONCE], release="4.0.6", changes=WHOLE_POLL), f"{REJECTED}|without writing it again"),
     Bug("quix-streams 333", "Offsets are committed whether or not the outputs were delivered.", "2.4.2",
-        Program("quixstreams", "2.5.0", OWN / "quix_copy.py"), f"{REJECTED}|before the output"),
+        Program("quixstreams", "3.28.1", OWN / "quix_copy.py"), f"{REJECTED}|before the output"),
     Bug("kafka-python 3131", "With a rebalance listener, retained partitions are never fetched again.", "3.0.8",
         replace(LOOPS["kafka-python", AT_LEAST_ONCE], changes=LISTENER), STOPPED),
     Bug("kafka-python 2555", "The position moves past records that `poll()` has not returned.", "2.1.1",
@@ -77,3 +79,20 @@ BUGS = [
     Bug("librdkafka 4261", "A fetch that arrives during an offset validation is delivered twice.", "2.1.0",
         LOOPS["confluent-kafka", EXACTLY_ONCE], "delivered it again"),
 ]  # fmt: skip
+
+
+def row(bug, directory):
+    found = bug.faulty.trial(directory)
+    lines = next(iter(explanations(found).values()), [""])
+    is_named = any(line.startswith("Cause: ") and re.search(bug.cause, line) for line in lines)
+    step = f"`{step_of(lines)}`" if step_of(lines) else ""
+    results = (f"{bug.release}: {outcome(found)}", step, "yes" if is_named else "no")
+    return [bug.name, bug.defect, *results, f"{bug.fixed.release}: {outcome(bug.fixed.trial(directory))}"]
+
+
+def tables(directory):
+    return [[["Bug", "Defect", "With the bug", "Step", "Cause named", "With the fix"], *(row(bug, directory) for bug in BUGS)]]
+
+
+if __name__ == "__main__":
+    record(__doc__, [one for bug in BUGS for one in (bug.faulty, bug.fixed)], "client-bugs.md", tables)

@@ -5,7 +5,7 @@ It resumes from the trials in DIRECTORY, and writes the results to docs/evidence
 """
 
 from apps import EXAMPLES
-from client_programs import AT_LEAST_ONCE, EXACTLY_ONCE, Program, explanations, outcome, step_of
+from client_programs import AT_LEAST_ONCE, EXACTLY_ONCE, Program, explanations, outcome, record, step_of
 
 JAVA, PYTHON, LIBRARIES = EXAMPLES / "java" / "src" / "main" / "java", EXAMPLES / "python", EXAMPLES / "libraries"
 SPRING = EXAMPLES / "spring" / "src" / "main" / "java" / "Batches.java"
@@ -32,3 +32,40 @@ LOOPS = {
         *both("kafkajs", "2.2.4", LIBRARIES / "with_kafkajs.mjs"),
     )
 }
+ON_KAFKA = ("--kafka-version", "4.4.0", "--app-steps")
+ACKS = "**Default setting:** `acks=1`."
+NO_FENCING = "**Library:** it has no way to send the group metadata with the offsets (KIP-447), so a zombie is not fenced."
+# By library and violated property: what is responsible, and why.
+CAUSES = {
+    ("aiokafka", "app-lost-input"): ACKS,
+    ("aiokafka", "app-doubled-output"): NO_FENCING,
+    ("sarama", "app-lost-input"): ACKS,
+    ("kafka-go", "app-lost-input"): "**Default setting:** a `Writer` literal has `acks=0`.",
+    ("kafka-go", "app-key-order"): "**Default setting:** with `acks=0`, writes on different connections can overtake each other.",
+    ("kafka-python", "app-doubled-output"): "**Library:** `group_metadata()` is live, so it may lack the generation of the poll.",
+    ("kafka-python", "app-recovery"): "**Library:** a transactional write never completes after its leader has failed.",
+    ("kafkajs", "app-doubled-output"): NO_FENCING,
+}
+
+
+def failures(loop, directory):
+    for name, lines in explanations(loop.trial(directory)).items():
+        step = step_of(lines)
+        is_confirmed = name in explanations(loop.trial(directory, *ON_KAFKA, step or "Produce:kill-before"))
+        cells = (f"`{name}`", f"`{step}`" if step else "none needed", "fails too" if is_confirmed else "did not fail")
+        yield [loop.library, *cells, CAUSES.get((loop.library, name), "Unknown.")]
+
+
+def tables(directory):
+    verdicts = {}
+    for loop in LOOPS.values():
+        verdicts.setdefault(f"{loop.library} {loop.release}", []).append(outcome(loop.trial(directory)))
+    violations = (row for loop in LOOPS.values() for row in failures(loop, directory))
+    return (
+        [["Library", "At-least-once", "Exactly-once"], *([name, *some, "no transactions"][:3] for name, some in verdicts.items())],
+        [["Library", "Violation", "Step", "On Apache Kafka 4.4.0", "Responsible"], *violations],
+    )
+
+
+if __name__ == "__main__":
+    record(__doc__, LOOPS.values(), "client-libraries.md", tables)

@@ -1,7 +1,7 @@
 """The recipes of docs/guides/recipes.md: a correct and a subtly wrong application per framework, and the verdict that each must get.
 
-.venv/bin/python scripts/trials/app_recipes.py DIRECTORY [NAME ...] [--trials 5] [--jobs 2] runs them and prints a table.
-Each trial is recorded in DIRECTORY/ledger.jsonl, so a second start resumes where the first one ended.
+PYTHONPATH=scripts .venv/bin/python scripts/trials/app_recipes.py DIRECTORY [NAME ...] [--trials 5] [--jobs 2]
+It prints a table. Each trial is recorded in DIRECTORY/ledger.jsonl, from which a second start resumes.
 """
 
 import argparse

@@ -15,7 +15,8 @@ from ordeal.locks import locked
 
 EXAMPLES = ROOT / "docs" / "examples" / "app"
 BUILT = ROOT / "build" / "examples"
-JAVA = ("java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")
+# These options shorten its start.
+JAVA = ("java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote")
 # Blocks the link to each broker in turn and then kills the instances, so that one dies between an output and its commit.
 HALFWAY = [
     step

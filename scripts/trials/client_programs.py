@@ -1,5 +1,6 @@
 """Builds a program with a chosen release of its client library, and runs default trials of it."""
 
+import argparse
 import hashlib
 import os
 import shlex
@@ -7,13 +8,15 @@ import shutil
 import subprocess
 import sys
 import time
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 
 from apps import BUILT, EXAMPLES, JAVA
-from harness import ordeal, told, verdict
+from harness import ROOT, ordeal, told, verdict
 
 from ordeal.locks import locked
+from ordeal.validation.kafka_corpus import TABLE
 
 AT_LEAST_ONCE, EXACTLY_ONCE = "at-least-once", "exactly-once"
 GO_MODULES = {"franz-go": "github.com/twmb/franz-go", "sarama": "github.com/IBM/sarama", "kafka-go": "github.com/segmentio/kafka-go"}
@@ -90,7 +93,11 @@ class Program:
 
 def explanations(found):
     """Returns the lines of the first explanation of each violated property."""
-    return {one["property"]: one["story"] for one in reversed(found["violations"]) if one["status"] == "violated"}
+    first = {}
+    for one in found["violations"]:
+        if one["status"] == "violated":
+            first.setdefault(one["property"], one["story"])
+    return first
 
 
 def step_of(explanation):
@@ -100,3 +107,20 @@ def step_of(explanation):
 
 def outcome(found):
     return f"{found['verdict'].upper()} ({sum(bool(step['reached']) for step in found['app_steps'])} of {len(found['app_steps'])} steps)"
+
+
+def record(description, programs, page, tables):
+    """The main function of a script. It runs the programs, and writes `tables(directory)` to the page."""
+    parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("directory", type=lambda name: Path(name).resolve())
+    parser.add_argument("--jobs", type=int, default=1, help="concurrent trials; each needs about one core")
+    arguments = parser.parse_args()
+    with ThreadPoolExecutor(arguments.jobs) as pool:
+        list(pool.map(lambda one: one.trial(arguments.directory), dict.fromkeys(programs)))
+    text = "\n".join("".join(map(_row, [head, ["---"] * len(head), *rows])) for head, *rows in tables(arguments.directory))
+    file = ROOT / "docs" / "evidence" / page
+    file.write_text(TABLE.sub(lambda _: text, file.read_text()))
+
+
+def _row(cells):
+    return f"| {' | '.join(cells)} |\n"

@@ -1,6 +1,8 @@
 #include "broker/coord/txn/verifier.h"
 
+#include <algorithm>
 #include <deque>
+#include <ranges>
 #include <vector>
 
 #include "broker/base/mark.h"
@@ -18,6 +20,9 @@ namespace {
 
 constexpr std::int16_t kVersion = 5;
 constexpr std::size_t kTransactionsAtOnce = 1000;
+// Kafka's defaults of add.partitions.to.txn.retry.backoff.ms and add.partitions.to.txn.retry.backoff.max.ms.
+constexpr Duration kRetryBackoff = 20ms;
+constexpr Duration kRetryTimeout = 100ms;
 
 struct Asked {
   explicit Asked(env::Scheduler& scheduler) : verdicts(scheduler) {}
@@ -144,6 +149,7 @@ struct Verifier::State {
     return partition == nullptr ? kNoNode : partition->leader;
   }
 
+  static env::Task<Verdicts> ask_once(std::shared_ptr<State> state, Question question, Instant deadline);
   static env::Task<> run(std::shared_ptr<State> self, std::shared_ptr<QuestionLane> lane);
 };
 
@@ -151,8 +157,20 @@ Verifier::Verifier(env::Env& env, Options options, Wiring wiring)
     : state_(std::make_shared<State>(env, options, std::move(wiring))) {}
 Verifier::~Verifier() = default;
 
+// The markers of the previous transaction take only milliseconds, but a producer may back off for seconds.
 env::Task<Verifier::Verdicts> Verifier::ask(Question question, Instant deadline) {
   std::shared_ptr<State> state = state_;
+  const Instant retry_until = std::min(deadline, state->env.scheduler.now() + kRetryTimeout);
+  while (true) {
+    Verdicts verdicts = co_await State::ask_once(state, question, deadline);
+    const bool is_ending = std::ranges::count(verdicts | std::views::values, ErrorCode::concurrent_transactions) > 0;
+    if (!is_ending || state->env.scheduler.now() + kRetryBackoff >= retry_until) co_return verdicts;
+    co_await state->env.scheduler.sleep_for(kRetryBackoff);
+  }
+}
+
+env::Task<Verifier::Verdicts> Verifier::State::ask_once(std::shared_ptr<State> state, Question question,
+                                                        Instant deadline) {
   const NodeId node = state->coordinator_of(question.transactional_id);
   if (node == kNoNode || state->gate.closing()) {
     ORDEAL_MARK("txn.verify_without_coordinator");

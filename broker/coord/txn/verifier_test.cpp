@@ -111,6 +111,21 @@ TEST_CASE("who produces to a transaction by asking has the partition added") {
   CHECK_FALSE(bench.requests.at(0).second.transactions.at(0).verify_only);
 }
 
+TEST_CASE("a partition is added again while the previous transaction is ending, but not for long") {
+  VerifierBench bench;
+  bench.coordinated_by(3);
+  bench.verdict = ErrorCode::concurrent_transactions;
+  Verifier::Question question = about("pay");
+  question.add = true;
+  CHECK(bench.ask(question) == ErrorCode::concurrent_transactions);
+  CHECK(bench.asked_here == 5);
+  const auto out = bench.begin(question);
+  REQUIRE(bench.world.run_until([&] { return bench.asked_here == 7; }, 1s));
+  bench.verdict = ErrorCode::none;
+  REQUIRE(bench.world.run_until([&] { return out->has_value(); }, 1s));
+  CHECK((*out)->at({"t", 0}) == ErrorCode::none);
+}
+
 TEST_CASE("answers are in words that the producer knows") {
   VerifierBench bench;
   bench.coordinated_by(2);

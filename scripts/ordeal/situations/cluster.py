@@ -230,6 +230,10 @@ class Cluster:
         return min(self.version("AlterPartitionReassignments"), self.version("ElectLeaders")) >= 0
 
     @property
+    def _electing_zookeeper(self) -> ZooKeeper | None:
+        return None if self.reassigns else self.zookeeper
+
+    @property
     def elects(self) -> bool:
         """Whether any in-sync replica can be made the leader."""
         return self.reassigns or bool(self.zookeeper)
@@ -245,18 +249,18 @@ class Cluster:
         """Makes each node the preferred replica, and requests a clean election."""
         roles = {at: self.roles(at, refresh=False) for at in leaders}
         orders = {at: sorted(roles[at].replicas, key=leader.__ne__) for at, leader in leaders.items()}
-        if self.zookeeper and not self.reassigns:  # there, a reassignment waits for every replica and blocks all later ones
+        if zookeeper := self._electing_zookeeper:  # there, a reassignment waits for every replica and blocks all later ones
             in_order = [at for at in orders if orders[at] == roles[at].replicas]
             in_sync = {at: order for at, order in orders.items() if len(order) == len(roles[at].isr)}
-            return self.zookeeper.elect({**in_sync, **dict.fromkeys(in_order)})
+            return zookeeper.elect({**in_sync, **dict.fromkeys(in_order)})
         self.reassign(orders)
         topics = [{"Topic": topic, "Partitions": numbers} for topic, numbers in _by_topic((at, at.number) for at in leaders).items()]
         self.call(self.controller(), "ElectLeaders", {"TimeoutMs": 1000 * self.time_scale, "TopicPartitions": topics})
 
     def elect_preferred(self) -> None:
-        if self.zookeeper and not self.reassigns:
+        if zookeeper := self._electing_zookeeper:
             known = {Partition(topic, n): roles for topic, found in self._topics.copy().items() for n, roles in found.items()}
-            self.zookeeper.elect({at: None for at, roles in known.items() if roles.leader not in roles.replicas[:1]})
+            zookeeper.elect({at: None for at, roles in known.items() if roles.leader not in roles.replicas[:1]})
         elif self.elects:
             self.call(self.controller(), "ElectLeaders", {"TimeoutMs": 1000 * self.time_scale, "TopicPartitions": None})
 

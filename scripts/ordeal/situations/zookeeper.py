@@ -69,7 +69,7 @@ class ZooKeeper:
                 _exchange(sock, received, struct.pack(">iqiq", 0, 0, 1000 * TIMEOUT_S, 0) + sized(bytes(16)) + b"\0")
                 yield call
                 call(CLOSE, b"")
-        except (OSError, struct.error, json.JSONDecodeError) as error:
+        except (OSError, struct.error, json.JSONDecodeError, KeyError) as error:
             raise NotReached(f"ZooKeeper sent no valid response: {error}") from error
 
 

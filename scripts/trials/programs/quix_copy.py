@@ -1,4 +1,4 @@
-"""Copies its inputs with Quix Streams 2."""
+"""Copies its inputs with Quix Streams."""
 
 import os
 
@@ -8,6 +8,7 @@ app = Application(
     broker_address=os.environ["ORDEAL_BOOTSTRAP_SERVERS"],
     consumer_group=os.environ["ORDEAL_GROUP_ID"],
     auto_offset_reset="earliest",
+    state_dir=os.environ["ORDEAL_STATE_DIR"],
     consumer_extra_config={"session.timeout.ms": 6000, "heartbeat.interval.ms": 1000},
     producer_extra_config={"enable.idempotence": True},
 )

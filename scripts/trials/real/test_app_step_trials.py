@@ -10,7 +10,7 @@ IGNORING = (", on_delivery=delivered", "")
 IDEMPOTENT = '{"enable.idempotence": True}'
 DYING = ('print("the commit failed:", error, flush=True)', 'batch.clear(); consumer.close(); print("bye", flush=True); time.sleep(999)')
 REMEMBERING = (
-    '        bill = {',
+    "        bill = {",
     """        if os.path.exists(seen := f"{os.environ['ORDEAL_STATE_DIR']}/{order['id']}"):
             continue
         open(seen, "w").close()
@@ -58,6 +58,16 @@ def test_a_mistake_fails_its_step(tmp_path, changes, step, promise, shown):
 def test_a_consumer_that_does_not_wait_for_pending_offsets_is_named(tmp_path):
     command = apps.changed(tmp_path, "transactional.py", ("read_committed", "read_uncommitted"))
     assert "lacks RequireStable" in run(tmp_path, 1, command=command, steps=["EndTxn:delay"], promise="exactly-once", aborted=False)
+
+
+@pytest.mark.long
+def test_a_partition_that_stalls_during_the_warm_up_is_a_violation(tmp_path):
+    pausing = (
+        "    batch.clear()",
+        "    consumer.pause([one for one in consumer.assignment() if batch and one.partition == 0])\n    batch.clear()",
+    )
+    output = run(tmp_path, 1, command=apps.changed(tmp_path, "loop.py", pausing), patience_s=15)
+    assert "owns app-in/0, but has stopped consuming it, although it went on committing other partitions" in output
 
 
 @pytest.mark.long

@@ -25,6 +25,7 @@ from ordeal.situations.replication.comparison import Comparison
 from ordeal.situations.replication.inspection import Inspection
 from ordeal.situations.replication.walk import Walk
 from ordeal.situations.settings import REQUIRED
+from ordeal.situations.zookeeper import ZooKeeper
 
 NEED_FAULTS = {
     "compaction-without-replica",
@@ -169,6 +170,18 @@ def test_followers_report_their_log_ends_and_a_vanished_topic_is_a_violation(bui
         episode.call(None, "DeleteTopics", {"TopicNames": ["walk"], "TimeoutMs": 10_000}, "delete it").ok()
         inspect(lambda: journal.alarm)
         assert journal.alarm.startswith("forgotten-topic")
+
+
+def test_a_suspected_isr_that_could_never_be_read_does_not_count_as_checked(built, tmp_path, monkeypatch):
+    with calm_cluster() as cluster, socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        walk = Walk(Episode(cluster, "walk", 1), journal := Journal(tmp_path, {}, ()))
+        cluster.zookeeper = ZooKeeper([closed.getsockname()], socket.create_connection)
+        monkeypatch.setattr(walk, "read_fetches", lambda: True)
+        monkeypatch.setattr(walk.subjects[0].wire, "incomplete", lambda *_: "a follower lacks a committed record")
+        Inspection(walk).inspect_fetches()
+        walk.record_coverage()
+        assert not journal.alarm and not journal.reached["fetches-inspected"]
 
 
 def test_situations_find_a_bug_in_an_external_cluster_and_change_only_their_own_topics(built, tmp_path):

@@ -3,9 +3,10 @@
 import os
 import sys
 
-from kafka import KafkaConsumer, KafkaProducer
 from kafka.errors import CommitFailedError, RebalanceInProgressError
 from kafka.structs import OffsetAndMetadata
+
+from kafka import KafkaConsumer, KafkaProducer  # type: ignore[attr-defined]
 
 is_transactional = "--transactional" in sys.argv
 servers = os.environ["ORDEAL_BOOTSTRAP_SERVERS"].split(",")

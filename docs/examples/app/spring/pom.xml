@@ -6,7 +6,7 @@
   <artifactId>example-spring</artifactId>
   <version>1</version>
   <properties>
-    <spring.version>4.2.0</spring.version>
+    <spring.version>3.3.5</spring.version>
     <buildDirectory>target</buildDirectory>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>

@@ -4,6 +4,7 @@ import bisect
 import itertools
 import re
 from collections import defaultdict
+from collections.abc import Iterable
 from functools import cached_property
 
 from ordeal.app.checking import atomicity, checks, wire_causes
@@ -11,7 +12,6 @@ from ordeal.app.checking.checks import Finding
 from ordeal.app.checking.disruptions import Disruption, Disruptions
 from ordeal.app.declared.declaration import GROUP
 from ordeal.app.inputs import Fields
-from ordeal.app.logs import Partition
 from ordeal.app.recorded.evidence import Committed, Evidence, Input, Output
 from ordeal.app.recorded.transactions import UNIDENTIFIED
 from ordeal.terminal import count
@@ -44,19 +44,22 @@ class Causes:
         alike = self._by_amount[_amount(one)]
         if len(alike) >= PATTERN and all(finding.destination in evidence.lacking(other) for other in alike):
             signs.append(f"All {len(alike)} inputs with amount {_amount(one)} lack this output, regardless of when they were written.")
-        if self._lost_without_faults >= PATTERN:
+        if self._lost_without_faults >= PATTERN and evidence.acks != [0]:  # with acks=0, any closed connection loses writes
             signs.append(f"{self._lost_without_faults:,} of the lost inputs were written and committed while no fault was active.")
         return signs
 
     def of_loss(self, finding: Finding) -> str:
         commit = finding.commit
-        skipped = commit and wire_causes.of_skip(self.evidence, self._during(finding.input.time_ms, commit.time_ms), commit)
+        skipped = commit and wire_causes.of_skip(
+            self.evidence, self._during(finding.input.time_ms, commit.time_ms), commit, finding.outputs
+        )
         return skipped or self._of_loss_in_logs(finding) or self.of_loss_on_wire(finding)
 
     def of_loss_on_wire(self, finding: Finding) -> str:
         """With acks=1, the leader may die shortly after the commit. Otherwise, a later fault belongs to the next step."""
-        until_ms = (finding.commit or finding.input).time_ms + (SLACK_MS if self.evidence.acks == [1] else 0)
-        faults = self._during(finding.input.time_ms, until_ms + SLACK_MS // 10)
+        until_ms = (finding.commit or finding.input).time_ms + SLACK_MS // 10
+        faults = self._during(finding.input.time_ms, until_ms)
+        faults += [one for one in self._during(until_ms, until_ms + RESUMED_MS) if self.evidence.acks == [1] and not one.instances]
         return wire_causes.of_loss(self.evidence, faults, finding.commit.instance if finding.commit else 0)
 
     def _of_loss_in_logs(self, finding: Finding) -> str:
@@ -129,16 +132,24 @@ class Causes:
         return [other for other in counted if other.id not in poisoned]
 
     def of_stall(self, finding: Finding) -> str:
-        return self._poison_before(finding) or self._abandoned(finding.input.places[0][:2])
+        return self._poison_before(finding) or self._abandoned(finding.input)
 
-    def _abandoned(self, partition: Partition) -> str:
-        """Recognizes an owner that went on committing its other partitions."""
-        owner = next((one.instance for one in self.evidence.last_activities if partition in one.stalled), 0)
-        since_ms = max(self._commit_times.get(partition, [0])[-1], *(run.from_ms for run in self.evidence.steps), 0)
-        later = [one for one in self.evidence.commits if one.instance == owner and one.time_ms > since_ms + RESUMED_MS]
-        if not (owner and later and since_ms):
+    def _abandoned(self, waiting: Input) -> str:
+        """Recognizes an owner that goes on with its other partitions, or that has stopped fetching."""
+        evidence, place = self.evidence, waiting.places[0]
+        if not (owner := next((one for one in evidence.last_activities if place[:2] in one.stalled), None)):
             return ""
-        return f"instance {owner} owns {partition[0]}/{partition[1]} and has stopped consuming it, but it still commits other partitions"
+        calm_ns = max([evidence.monotonic_ns(waiting.time_ms), *(one.to_ns for one in (*self.disruptions.faults, *self.disruptions.exits))])
+        overdue_ns = calm_ns + RESUMED_MS * 10**6
+        stopped = f"instance {owner.instance} owns {place.topic}/{place.partition}, but has stopped consuming it"
+        others = (one for one in evidence.commits if one.instance == owner.instance and one.place[:2] not in owner.stalled)
+        if any(evidence.monotonic_ns(one.time_ms) > overdue_ns for one in others):
+            return f"{stopped}, although it went on committing other partitions"
+        if 0 < owner.fetch_ms < owner.heartbeat_ms - RESUMED_MS and evidence.monotonic_ns(owner.heartbeat_ms) > overdue_ns:
+            return (
+                f"{stopped}: it still sends heartbeats, but no Fetch since {self.disruptions.moment(evidence.monotonic_ns(owner.fetch_ms))}"
+            )
+        return ""
 
     def _poison_before(self, finding: Finding) -> str:
         """Recognizes a poison record after which nothing in its partition has an output."""
@@ -184,10 +195,15 @@ class Causes:
 
     @cached_property
     def reordered_before_faults(self) -> int:
+        return self._before_faults(checks.reordered(self.evidence, by_writer=True))
+
+    @cached_property
+    def duplicates_need_faults(self) -> bool:
+        return bool(self.disruptions.faults) and not self._before_faults(checks.duplicated(self.evidence))
+
+    def _before_faults(self, findings: Iterable[Finding]) -> int:
         first_ns = min((one.from_ns for one in (*self.disruptions.faults, *self.disruptions.exits)), default=None)
-        if first_ns is None:
-            return 0
-        return sum(self.evidence.monotonic_ns(one.to_ms) < first_ns for one in checks.reordered(self.evidence, by_writer=True))
+        return 0 if first_ns is None else sum(self.evidence.monotonic_ns(one.to_ms) < first_ns for one in findings)
 
     def of_reordering(self, finding: Finding) -> str:
         assert finding.other
@@ -203,7 +219,7 @@ class Causes:
             return ""
         decided_ms = evidence.transactions[stale.transaction].time_ms
         faults = [fault for fault in self._during(commit.time_ms, decided_ms) if commit.instance in fault.instances]
-        return wire_causes.of_pending_offset(evidence, faults) if commit.time_ms < fresh.time_ms < decided_ms + SLACK_MS else ""
+        return wire_causes.of_pending_offset(evidence, faults) if commit.time_ms < fresh.time_ms < decided_ms + RESUMED_MS else ""
 
     def _not_fenced(self, one: Input, stale: Output, fresh: Output) -> str:
         """Recognizes `stale` as the output of an instance that lost the partition during a fault, and could still commit afterwards."""

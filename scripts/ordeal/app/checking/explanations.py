@@ -69,7 +69,12 @@ class Explainer:
         first, second = finding.outputs[0], finding.outputs[finding.input.expected[finding.destination][1] or 1]
         what = f"{self._input(finding.input)} has {len(finding.outputs)} outputs: {self._output(first)}, and again {self._output(second)}."
         if len({output.transaction for output in finding.outputs}) == 1 and first.transaction >= 0:
-            return Explanation(what, "the application wrote all of them in one transaction", regardless_of_faults=True)
+            cause = "the application wrote all of them in one transaction"
+            if self.causes.duplicates_need_faults:
+                return Explanation(
+                    what, f"{cause}: after a fault, its consumer delivered it again, or it repeated a write without an abort"
+                )
+            return Explanation(what, cause, regardless_of_faults=True)
         cause, notes = self.causes.of_duplicate(finding.input, first, second), []
         if not cause and finding.commit and finding.commit.time_ms <= second.time_ms:
             notes.append(f"Before the second output was written, {self._commit(finding)}.")

@@ -1,5 +1,7 @@
 """Derives causes from what the message proxy has seen and done. A function returns an empty string unless that shows the cause."""
 
+from collections.abc import Sequence
+
 from ordeal.app.checking.disruptions import Disruption
 from ordeal.app.recorded.evidence import Committed, Evidence, Output
 
@@ -26,16 +28,19 @@ def of_loss(evidence: Evidence, faults: list[Disruption], instance: int) -> str:
     return ""
 
 
-def of_skip(evidence: Evidence, faults: list[Disruption], commit: Committed) -> str:
-    """Recognizes an input whose write died with an instance, and which the next incarnation committed. `faults` are as in of_loss()."""
+def of_skip(evidence: Evidence, faults: list[Disruption], commit: Committed, aborted: Sequence[Output]) -> str:
+    """Recognizes an input whose output died with an instance, and which the next incarnation committed. `faults` are as in of_loss()."""
     dropped = [one for one in _of_writes(faults, commit.instance) if one.outcome == "dropped" and one.message.endswith("request")]
-    kills = [one for one in faults if one.kind == "proc.kill" and any(map(one.begins_during, dropped))]
-    if not (commit.instance and any(one.to_ns < evidence.monotonic_ns(commit.time_ms) for one in kills)):
+    written_ns = max((evidence.monotonic_ns(one.time_ms) for one in aborted), default=0)
+    kills = (one for one in faults if one.kind == "proc.kill" and commit.instance in one.instances)
+    fatal = (one for one in kills if 0 < written_ns < one.from_ns or any(map(one.begins_during, dropped)))
+    if not any(one.to_ns < evidence.monotonic_ns(commit.time_ms) for one in fatal):
         return ""
     return (
-        f"instance {commit.instance} was killed before its output was written, and after its restart it committed the input without "
-        "an output, so something that outlives a crash has marked the input as done"
-        + f" (it has state: {evidence.sign_of_state})" * bool(evidence.sign_of_state)
+        f"instance {commit.instance} was killed before its output was {'committed' if aborted else 'written'}, and after its restart it "
+        "committed the input without an output, so something that outlives a crash has marked the input as done"
+        + f" (it has state: {evidence.sign_of_state})"
+        * bool(evidence.sign_of_state)
     )
 
 

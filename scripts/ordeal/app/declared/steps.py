@@ -13,7 +13,8 @@ VERBS = (REQUEST, "net.partition", "proc.kill", "proc.pause", "proc.restart", "p
 HELP = "docs/reference/application-steps.md describes the steps"
 OUTAGE_S, TIME_S = 20, 180
 RATE = 100  # inputs per second after the warm-up, by default. A step holds a request, so more inputs would only slow the recovery.
-ALWAYS = ("sigterm", "coordinator-loading", "unavailable", "outage")  # without --time, also after TIME_S
+# Without --time, these run also after TIME_S, which an application that starts slowly spends on its first few steps.
+ALWAYS = ("sigterm", "leader-failover", "too-large", "restart-before", "coordinator-loading", "unavailable", "outage")
 OF_REQUESTS = {
     "kill-before": "the instance is killed before {request} reaches the broker",
     "permanent-error": "{request} fails with {permanent}",
@@ -23,6 +24,7 @@ OF_REQUESTS = {
     "kill-after": "the instance is killed before it gets the response to {request}",
     "delay": "{request} is delayed until the instance has lost its partitions",
     "pause-before": "the instance is paused, and loses its partitions, before {request} reaches the broker",
+    "rebalance": "each {request} ends with a reset of the connection, while the group rebalances",
     "unavailable": f"{{request}} fails with a retriable error for {OUTAGE_S} s",
     "too-large": "{request} fails with MESSAGE_TOO_LARGE, also if its batches are split, and then the instance is killed",
     "restart-before": "all instances are killed before {request} of one reaches the broker, and that one restarts first",
@@ -36,7 +38,7 @@ OF_INSTANCES = {
     "outage": f"an instance reaches no broker for {OUTAGE_S} s",
 }
 OF_BROKERS = {
-    "leader-failover": "a leader dies with writes that it has not replicated",
+    "leader-failover": "a leader is isolated for one commit interval, and dies with the writes that it has not replicated",
     "coordinator-failover": "the group's coordinator is killed",
 }
 OF_SERVICES = {
@@ -59,12 +61,12 @@ class Api(NamedTuple):
 _TOPIC, _GROUP, _TRANSACTION = (f"{resource}_AUTHORIZATION_FAILED" for resource in ("TOPIC", "GROUP", "TRANSACTIONAL_ID"))
 LOADING, _NOT_LEADER = "COORDINATOR_LOAD_IN_PROGRESS", "NOT_LEADER_OR_FOLLOWER"
 APIS = {
-    "Produce": Api(OF_REQUESTS, _NOT_LEADER, _TOPIC),
+    "Produce": Api((*OF_WRITES, "unavailable", "too-large", "restart-before"), _NOT_LEADER, _TOPIC),
     "OffsetCommit": Api(OF_WRITES, "NOT_COORDINATOR", _GROUP),
     "TxnOffsetCommit": Api(OF_WRITES, "NOT_COORDINATOR", _GROUP),
     "EndTxn": Api(OF_WRITES, "NOT_COORDINATOR", _TRANSACTION),
     "ShareAcknowledge": Api(OF_WRITES),
-    "Fetch": Api(OF_READS, _NOT_LEADER, _TOPIC),
+    "Fetch": Api((*OF_READS, "rebalance"), _NOT_LEADER, _TOPIC),
     "ShareFetch": Api(OF_WRITES),
     "AddPartitionsToTxn": Api(OF_WRITES, "CONCURRENT_TRANSACTIONS", _TOPIC),
     "AddOffsetsToTxn": Api(OF_WRITES, "CONCURRENT_TRANSACTIONS", _GROUP),
@@ -82,8 +84,8 @@ COMMITS = ("OffsetCommit", "TxnOffsetCommit", "EndTxn", "ShareAcknowledge")
 PER_TOPIC = ("kill-before", "permanent-error")  # of Produce
 # A short trial gets the steps that find the most mistakes. The others follow in a random order, so that seeds complement each other.
 FIRST = ("kill-before", "permanent-error", "service-stall", "kill", "pause-after", "lost-response", "sigterm", "service-kill",
-         "leader-failover", "retriable-error", "delay", "restart-before", "too-large", "pause", "coordinator-loading", "unavailable",
-         "outage", "scale-out", "coordinator-failover", "kill-after")  # fmt: skip
+         "leader-failover", "retriable-error", "rebalance", "delay", "too-large", "restart-before", "pause", "coordinator-loading",
+         "unavailable", "outage", "scale-out", "coordinator-failover", "kill-after")  # fmt: skip
 
 
 class Step(NamedTuple):
@@ -131,7 +133,7 @@ def listed(app: App, apis: Mapping[str, Collection[str]], topics: Mapping[str, C
     found += [Step("", "", failure, service) for failure in OF_SERVICES for service in app.service_commands]
 
     def rank(step: Step) -> tuple[int, float]:
-        is_quick = step.failure in ("lost-response", "retriable-error") and not APIS[step.api].trigger
+        is_quick = step.failure in ("lost-response", "retriable-error", "rebalance") and not APIS[step.api].trigger
         if is_quick or (step.api in ("", "Produce", *COMMITS) and step.failure in FIRST):
             return 0, FIRST.index(step.failure)
         return 1 if step.failure in ERRORS else 2, random.Random(f"{seed} {step.name}").random()

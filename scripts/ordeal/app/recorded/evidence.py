@@ -93,6 +93,8 @@ class LastActivity(NamedTuple):
     request_ms: int
     log: Sequence[str]
     stalled: Sequence[Partition] = ()  # the partitions that it owns, and in which inputs are waiting
+    fetch_ms: int = 0  # the time of its last such request, or 0
+    heartbeat_ms: int = 0
 
 
 class StageAnomaly(NamedTuple):

@@ -235,7 +235,8 @@ class AppPhases:
         if self.wire:
             self.wire.end_warmup(groups.topic_names())
             if self.app.steps:
-                self.steps = StepRunner(self._target, self.processes, self.wire, self._recovery, Progress(self.collector, self.logs))
+                progress = Progress(self.collector, self.logs)
+                self.steps = StepRunner(self._target, self.processes, self.wire, self._recovery, progress, self.feed)
 
     def _let_sink_fail(self, failing: bool) -> None:
         switch = self.instances.service_directory(HTTP_SINK) / http_sink.FAILING

@@ -103,8 +103,13 @@ class Recovery:
             at_ns, api = self._last_request(instance)
             lines = [line.strip()[:LOG_WIDTH] for line in last_lines(self._instances.log(instance), LOG_LINES).splitlines()]
             stalled = sorted(of for of, owner in self._owners.items() if owner == instance)
-            found.append(LastActivity(instance, api, wall_ms(at_ns), lines, stalled))
+            times_ms = (self._last_ms(instance, kind) for kind in ("Fetch", "Heartbeat"))
+            found.append(LastActivity(instance, api, wall_ms(at_ns), lines, stalled, *times_ms))
         return found
+
+    def _last_ms(self, instance: int, kind: str) -> int:
+        made = self._wire.requests(instance) if self._wire else {}
+        return max((wall_ms(one.last_ns) for api, one in made.items() if api.endswith(kind) and api != "OffsetFetch"), default=0)
 
     def describe(self, evidence: Evidence) -> None:
         evidence.members_checked, evidence.absences = bool(self._expected) and not self._unknown, self._absences

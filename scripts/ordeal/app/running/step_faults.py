@@ -11,6 +11,7 @@ from ordeal.app.declared.steps import Step
 from ordeal.app.running.app_processes import AppProcesses
 from ordeal.app.running.progress import Progress
 from ordeal.app.running.recovery import Recovery, session_s
+from ordeal.app.running.topic_feed import TopicFeed
 from ordeal.app.running.wire import Wire
 from ordeal.situations.cluster import Partition
 from ordeal.situations.outcomes import NotReached
@@ -26,8 +27,8 @@ PAUSE_MAX_S, BRIEF_S, RUN_AHEAD_S = 10, 1.5, 0.3
 class StepFaults:
     """Its methods raise NotReached."""
 
-    def __init__(self, processes: AppProcesses, wire: Wire, recovery: Recovery, progress: Progress):
-        self._processes, self._wire, self._recovery, self._progress = processes, wire, recovery, progress
+    def __init__(self, processes: AppProcesses, wire: Wire, recovery: Recovery, progress: Progress, feed: TopicFeed):
+        self._processes, self._wire, self._recovery, self._progress, self._feed = processes, wire, recovery, progress, feed
         self._monitor, self._app, self._groups = processes.monitor, processes.instances.app, recovery.groups
         self._ids = (f"a{number}" for number in itertools.count(1))
         self.deadline, self.status, self._instance = math.inf, "", 0
@@ -37,7 +38,11 @@ class StepFaults:
 
     def inject(self, step: Step, instance: int) -> None:
         self._instance = instance
-        if step.api:
+        if (step.api, step.failure) == ("Produce", "retriable-error"):
+            with self._feed.burst():  # so that later writes of the same keys can overtake the retry
+                self.wait(RUN_AHEAD_S)
+                self._of_request(step)
+        elif step.api:
             self._of_request(step)
         elif step.failure in steps.OF_INSTANCES:
             self._of_instance(step)
@@ -88,8 +93,10 @@ class StepFaults:
 
     def _of_request(self, step: Step) -> None:
         action, _, moment = step.failure.partition("-")
-        outcome = step.error or {"lost": "lose_response", "kill": "drop", "restart": "drop"}.get(action, "hold")
-        reply = action == "lost" or moment == "after" or (action == "delay" and steps.APIS[step.api].failures == steps.OF_READS)
+        outcome = step.error or {"lost": "lose_response", "rebalance": "lose_response", "kill": "drop", "restart": "drop"}.get(
+            action, "hold"
+        )
+        reply = action == "lost" or moment == "after" or (action == "delay" and "kill-before" not in steps.APIS[step.api].failures)
         if reply and step.api == "Produce" and self._wire.acks == [0]:
             raise NotReached("with acks=0, there is no response")
         if action == "unavailable" and self._wire.acks == [-1]:
@@ -115,6 +122,9 @@ class StepFaults:
                 self._lose_partitions()
             elif action == "delay":
                 self._lose_partitions()
+            elif action == "rebalance":
+                self._lose_partitions()
+                self.wait(HELD_S, self._recovery.is_complete)
             elif action == "unavailable":
                 self.wait(steps.OUTAGE_S)
             elif action == "permanent" and step.api == "OffsetFetch":  # a broker that denies it also denies the heartbeats
@@ -182,8 +192,7 @@ class StepFaults:
 
     def _of_broker(self, step: Step) -> None:
         """The leader stays down until another one is elected, so that it has to truncate its log."""
-        cluster, at = self._groups.cluster, Partition([*self._app.output_topics, *self._app.topics, "t"][0], 0)
-        is_of_leader = step.failure == "leader-failover"
+        cluster, at, is_of_leader = self._groups.cluster, self._output_partition(), step.failure == "leader-failover"
 
         def holder() -> int:
             return cluster.roles(at).leader if is_of_leader else self._groups.coordinator(self._app.group)
@@ -195,12 +204,20 @@ class StepFaults:
         with cluster.failing(node), contextlib.ExitStack() as faults:
             if is_of_leader:
                 links = {"from": f"n{node}", "to": f"all - n{node}"}
-                faults.enter_context(self._active("net.partition", links, shape="link", listeners=["replication"]))
-                self.wait(2 * RUN_AHEAD_S)
+                faults.enter_context(self._active("net.partition", links, shape="link"))
+                self.wait(2 * RUN_AHEAD_S + min(HELD_S, 1.2 * self._progress.commit_interval_s))
             with self._active("proc.kill", f"n{node}"):
                 faults.close()
                 self.wait(steps.OUTAGE_S, lambda: holder() not in (node, -1))
         self.wait(COMMAND_S, lambda: node in cluster.roles(at).isr or node not in cluster.roles(at).replicas)
+
+    def _output_partition(self) -> Partition:
+        """Prefers one whose leader can be isolated without stopping the commits, or the inputs of the partition with its number."""
+        topic, partitions = [*self._app.output_topics, *self._app.topics, "t"][0], self._groups.cluster.partitions
+        coordinator, inputs = self._groups.coordinator(self._app.group), partitions([*self._app.topics, "t"][0])
+        leaders = {number: roles.leader for number, roles in partitions(topic).items()}
+        shared = {number for number, roles in inputs.items() if roles.leader == leaders.get(number)}
+        return Partition(topic, min(leaders, key=lambda number: (leaders[number] == coordinator, number in shared), default=0))
 
     def _of_service(self, step: Step) -> None:
         host = next(host for host, name in services.started(self._app).items() if name == step.subject)

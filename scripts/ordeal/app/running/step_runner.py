@@ -11,6 +11,7 @@ from ordeal.app.running.app_processes import AppProcesses
 from ordeal.app.running.progress import Progress
 from ordeal.app.running.recovery import Recovery, wall_ms
 from ordeal.app.running.step_faults import HELD_S, StepFaults
+from ordeal.app.running.topic_feed import TopicFeed
 from ordeal.app.running.wire import Wire
 from ordeal.errors import usage
 from ordeal.situations.outcomes import NotReached
@@ -18,6 +19,7 @@ from ordeal.targets.base import Target
 from ordeal.testbed.app_hosts import instance_on
 
 NO_TIME, NOT_RECOVERED = "the time was up", "the application had not recovered from"
+WARM_UP = "the rebalances of the warm-up"
 POLL_S, ACTIVE_NS = 0.1, 5 * 10**8
 DURATIONS_S = {"outage": steps.OUTAGE_S, "unavailable": steps.OUTAGE_S, "pause": HELD_S}
 # A kill before the next commit would hide a write that the application has given up, because the input would be read again.
@@ -33,7 +35,7 @@ def doubts_of(runs: list[StepRun], patterns: list[str]) -> list[str]:
 
 
 class StepRunner:
-    def __init__(self, target: Target, processes: AppProcesses, wire: Wire, recovery: Recovery, progress: Progress):
+    def __init__(self, target: Target, processes: AppProcesses, wire: Wire, recovery: Recovery, progress: Progress, feed: TopicFeed):
         self._app, self._monitor, self._wire, self._recovery, self._progress = (
             processes.instances.app,
             processes.monitor,
@@ -41,7 +43,7 @@ class StepRunner:
             recovery,
             progress,
         )
-        self._faults = StepFaults(processes, wire, recovery, progress)
+        self._faults = StepFaults(processes, wire, recovery, progress, feed)
         self._repeats, self._chance = target.spec.repeats_app_steps, random.Random(target.spec.seed)
         self._steps = self._selected(target.spec.seed)
         self._queue = list(self._steps)
@@ -83,7 +85,7 @@ class StepRunner:
         self._queue = [step for step in self._queue if DURATIONS_S.get(step.failure, 0) < left_s]
         if not self._repeats and self._app.steps == [steps.ALL] and time.monotonic() - self._began > steps.TIME_S:
             self._queue = [step for step in self._queue if step.failure in steps.ALWAYS]
-        if not self._queue:
+        if not self._queue or not (self._runs or self._await_recovery(WARM_UP, deadline)):
             return False
         step, from_ms, missed = self._queue.pop(0), wall_ms(), ""
         self._faults.status = f"step {len(self._runs) + 1}{f' of {len(self._steps)}' * (not self._repeats)}, {step.name}"
@@ -91,7 +93,7 @@ class StepRunner:
             self._faults.inject(step, self._victim(step))
         except NotReached as reason:
             missed = str(reason) if time.monotonic() < deadline else NO_TIME
-        recovered = self._await_recovery(step, deadline)
+        recovered = self._await_recovery(step.name, deadline)
         self._runs.append(StepRun(step.name, step.description, missed, from_ms, wall_ms()))
         return recovered
 
@@ -104,16 +106,16 @@ class StepRunner:
         }
         return self._chance.choice([one for one, at_ns in last.items() if max(last.values()) - at_ns < ACTIVE_NS])
 
-    def _await_recovery(self, step: Step, deadline: float) -> bool:
+    def _await_recovery(self, cause: str, deadline: float) -> bool:
         recovery, progress = self._recovery, self._progress
         recovery.begin()
         self._faults.wait(2 * POLL_S)
-        progress.mark(progress.commit_interval_s < HELD_S or any(steps.matches(step.name, one) for one in NEED_COMMITS))
+        progress.mark(progress.commit_interval_s < HELD_S or any(steps.matches(cause, one) for one in NEED_COMMITS))
         while time.monotonic() < deadline:
             if all([progress.has_passed(), recovery.is_complete(), not self._down]):
                 return True
             if recovery.has_failed(progress.logs, progress.waiting()):
-                self._obstacle = f"{NOT_RECOVERED} {step.name}"
+                self._obstacle = f"{NOT_RECOVERED} {cause}"
                 break
             self._faults.wait(POLL_S)
         return False

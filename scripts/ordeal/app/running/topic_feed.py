@@ -1,11 +1,12 @@
 """Generates the inputs that `ordeal-workload feed` writes to the input topics, and sets their rate."""
 
 import base64
+import contextlib
 import functools
 import json
 import sys
 import zlib
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from pathlib import Path
 
 from ordeal.app import inputs
@@ -13,6 +14,7 @@ from ordeal.app.declared.declaration import App, maker
 
 ABORTED_EVERY = 100
 AHEAD_S = 10
+BURST_RATE = 2000
 AHEAD_WITH_POISON_S = 3  # poison records are in the file only after the warm-up
 
 
@@ -23,7 +25,7 @@ class TopicFeed:
         self.app, self.file = app, file
         self.lines = self.serial = self.taken = 0
         self.limit = sys.maxsize  # the number of inputs
-        self.with_poison = False
+        self.with_poison = self._is_bursting = False
         self._lines_per_input = len(app.inputs) if app.joined else 1
 
     @functools.cached_property
@@ -44,11 +46,22 @@ class TopicFeed:
         fresh.write_text(f"{inputs_per_second * self._lines_per_input}\n")
         fresh.replace(f"{self.file}.rate")
 
+    @contextlib.contextmanager
+    def burst(self) -> Iterator[None]:
+        """Writes the inputs that are already in the file at a high rate."""
+        self._is_bursting = True
+        self.set_rate(max(self.app.rate, BURST_RATE))
+        try:
+            yield
+        finally:
+            self._is_bursting = False
+            self.set_rate(self.app.rate)
+
     def keep_ahead(self, taken: int) -> None:
         """`taken` is the number of lines that have been read."""
         self.taken, wanted = taken, taken + (AHEAD_WITH_POISON_S if self.app.poison else AHEAD_S) * self.lines_per_second
         rows: list[str] = []
-        while self.makers and self.serial < self.limit and self.lines + len(rows) < wanted:
+        while self.makers and not self._is_bursting and self.serial < self.limit and self.lines + len(rows) < wanted:
             makers = self.makers if self.app.joined else [self.makers[self.serial % len(self.makers)]]
             rows += [self._line(topic, make, False) for topic, make in makers]
             if self.app.aborted and self.serial % (ABORTED_EVERY + 1) == ABORTED_EVERY:

@@ -1,12 +1,13 @@
 """Observes the application before the first fault, to confirm that it works and to infer the settings that were not declared."""
 
+import itertools
 from collections import Counter
 
 from ordeal.app import inputs
 from ordeal.app.declared import matching
 from ordeal.app.declared.aggregates import described
 from ordeal.app.declared.declaration import BY_CONTENT, SINK, TOTALS, Destination
-from ordeal.app.logs import OURS, VISIBLE, Logs, Record
+from ordeal.app.logs import OURS, VISIBLE, Logs, Partition, Record
 from ordeal.app.recorded import baseline
 from ordeal.app.recorded.evidence import Evidence, Input, Output
 from ordeal.app.recorded.state import States
@@ -16,6 +17,7 @@ from ordeal.errors import USAGE, OrdealError, usage
 
 SAMPLE_MIN = 20  # the smallest number of outputs or inputs to infer a setting from
 IN_FLIGHT_MS = 1000  # the outputs of a more recent input may still be in flight
+STALLED_MS = 40_000  # longer than common commit intervals
 INTERNAL = ("-changelog", "-repartition")  # the suffixes of Kafka Streams' internal topics
 DOCS = "see docs/reference/application.md for the application's environment and settings"
 
@@ -214,13 +216,18 @@ def _look_alike(outputs: list[Output], records: list[Record]) -> bool:
 
 def _sample(evidence: Evidence, now_ms: int, windows: list[int]) -> list[Input]:
     """Returns the most recent consecutive inputs that the group has committed, and whose windows have been closed."""
-    closed = evidence.last_with_output(windows)
-    done = 0
-    while (
-        done < len(evidence.visible_inputs)
-        and evidence.passed(evidence.visible_inputs[done])
-        and evidence.visible_inputs[done].time_ms < now_ms - IN_FLIGHT_MS
-        and all(closed.get((to, evidence.visible_inputs[done].key), 0) >= evidence.visible_inputs[done].id for to in windows)
-    ):
-        done += 1
-    return evidence.visible_inputs[max(0, done - inputs.AMOUNTS) : done]
+    closed, stalled = evidence.last_with_output(windows), _stalled(evidence)
+
+    def is_done(one: Input) -> bool:
+        is_closed = all(closed.get((to, one.key), 0) >= one.id for to in windows)
+        return evidence.passed(one) and one.time_ms < now_ms - IN_FLIGHT_MS and is_closed
+
+    return list(itertools.takewhile(is_done, (one for one in evidence.visible_inputs if one.places[0][:2] not in stalled)))[
+        -inputs.AMOUNTS :
+    ]
+
+
+def _stalled(evidence: Evidence) -> set[Partition]:
+    """Returns the partitions that are far behind the others. The checks of recovery decide whether they catch up."""
+    latest_ms = max((one.time_ms for one in filter(evidence.passed, evidence.visible_inputs)), default=0)
+    return {one.places[0][:2] for one in evidence.visible_inputs if one.time_ms < latest_ms - STALLED_MS and not evidence.passed(one)}

@@ -1,5 +1,6 @@
 """Checks that the in-sync replicas of the walk's partitions have every committed record, and that every broker knows its topic."""
 
+import contextlib
 import functools
 import time
 from collections.abc import Callable, Iterable, Mapping
@@ -7,7 +8,7 @@ from collections.abc import Callable, Iterable, Mapping
 from ordeal.kafka import codec
 from ordeal.situations.cluster import Roles
 from ordeal.situations.episode import LATEST
-from ordeal.situations.outcomes import Violation, require
+from ordeal.situations.outcomes import NotReached, Violation, require
 from ordeal.situations.replication.walk import DEBUGGING_REPLICA, ON_WIRE, TICK_S, Subject, Walk
 
 STAMP_SETTING = "retention.bytes"
@@ -75,7 +76,12 @@ class Inspection:
     def inspect_fetches(self) -> float:
         """Stale metadata may list a replica that has left the ISR, so a suspicion is confirmed with metadata of a known age."""
         if suspects := self._incomplete(_followers(self._cluster.partitions(self._topic)), time.monotonic_ns()):
-            for subject, text in self._incomplete(*self._dated_followers(suspects)).items():
+            followers: Followers = {}
+            since_ns = 0
+            with contextlib.suppress(NotReached):
+                followers, since_ns = self._dated_followers(suspects)
+            self._walk.suspicions[bool(followers and since_ns)] += 1
+            for subject, text in self._incomplete(followers, since_ns).items():
                 with self._walk.checking(subject, ON_WIRE):
                     raise Violation("incomplete-isr", text)
         return TICK_S / 2 * self._cluster.time_scale

@@ -60,6 +60,7 @@ class Walk:
         self.steady = True  # no leader or replica is moved
         self.has_moved = False  # a round of faults has begun
         self.random_leaders: Literal["none", "present", "any"] = "present"  # an absent broker may still be in sync
+        self.suspicions: Counter[bool] = Counter()  # of an incomplete ISR, by whether an ISR of a known age could be read
         self._chosen_leaders: tuple[int, ...] = ()
         self._fetches: Tail | None = None
         self._sees_fetches = False
@@ -318,7 +319,7 @@ class Walk:
     def record_coverage(self) -> None:
         if not self._journal.reached["isr-inspected"]:
             self._journal.record_missed("isr-inspected", "no follower reported its log end after an election")
-        if not self._cluster.dates_metadata and self.read_fetches():
+        if (not self._cluster.dates_metadata or set(self.suspicions) == {False}) and self.read_fetches():
             self._journal.record_missed(ON_WIRE, "checked only in part, because the age of the brokers' metadata cannot be proved")
         elif self.read_fetches():
             self._journal.record_reached(ON_WIRE)

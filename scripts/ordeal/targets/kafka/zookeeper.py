@@ -40,7 +40,7 @@ def broker_properties(servers: list[int]) -> dict[str, str]:
     }
 
 
-def write_configuration(node: int, servers: list[int], directory: Path, syncs: bool = True) -> None:
+def write_configuration(node: int, servers: list[int], directory: Path, syncs: bool) -> None:
     data = directory.resolve() / "data"
     ensemble = {f"server.{server}": f"{layout.node_address(server)}:{QUORUM_PORTS}" for server in servers if len(servers) > 1}
     kafka_properties.write(directory, {**SETTINGS, "dataDir": data, "forceSync": "yes" if syncs else "no", **ensemble}, "zoo.cfg")
