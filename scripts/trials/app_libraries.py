@@ -41,9 +41,9 @@ CAUSES = {
     ("aiokafka", "app-doubled-output"): NO_FENCING,
     ("sarama", "app-lost-input"): ACKS,
     ("kafka-go", "app-lost-input"): "**Default setting:** a `Writer` literal has `acks=0`.",
-    ("kafka-go", "app-key-order"): "**Default setting:** with `acks=0`, writes on different connections can overtake each other.",
+    ("kafka-go", "app-key-order"): "Not established. With `acks=0`, writes on different connections can overtake each other.",
     ("kafka-python", "app-doubled-output"): "**Library:** `group_metadata()` is live, so it may lack the generation of the poll.",
-    ("kafka-python", "app-recovery"): "**Library:** a transactional write never completes after its leader has failed.",
+    ("kafka-python", "app-recovery"): "**Library:** its transactional producer hangs after a broker fails, for an unknown reason.",
     ("kafkajs", "app-doubled-output"): NO_FENCING,
 }
 
