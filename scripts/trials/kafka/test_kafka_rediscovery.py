@@ -15,7 +15,8 @@ CASES = {
         "incomplete-isr",
         "delay-records n1 n2, hold-records n3 n1, elect-others, end hold-records n3 n1, idle",
     ),
-    "KAFKA-6361": ("1.1.1", "2.0.0", "diverged-replicas", "hold-records n1 n3, hold-records n3 n1, elect-others, elect-back"),
+    # 2.0.0 has the fix too, but this round can make it truncate committed records, as in KAFKA-7415.
+    "KAFKA-6361": ("1.1.1", "2.0.1", "diverged-replicas", "hold-records n1 n3, hold-records n3 n1, elect-others, elect-back"),
 }
 
 
