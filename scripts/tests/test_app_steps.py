@@ -68,9 +68,22 @@ def test_an_impossible_step_is_rejected(tmp_path, section, arguments, message):
 
 def test_a_requested_step_that_was_missed_and_an_early_end_rule_out_a_pass():
     runs = [StepRun("kill", "", "", 1, 2), StepRun("outage", "", step_runner.NO_TIME)]
-    assert not step_runner.doubts_of(runs, ["all"])
-    assert step_runner.doubts_of(runs, ["kill", "outage"]) == ["the step outage was not reached: the time was up"]
-    assert step_runner.doubts_of([runs[0], StepRun("outage", "", f"{step_runner.NOT_RECOVERED} kill")], ["all"])
+    assert not step_runner.doubts_of(runs, ["all"], True)
+    assert step_runner.doubts_of(runs, ["kill", "outage"], True) == ["the step outage was not reached: the time was up"]
+    assert step_runner.doubts_of([runs[0], StepRun("outage", "", f"{step_runner.NOT_RECOVERED} kill")], ["all"], True)
+
+
+@pytest.mark.parametrize(
+    ("name", "reason", "is_doubt"),
+    [
+        ("outage", step_runner.NO_TIME, True),
+        ("billing:Produce:unavailable", step_runner.NO_TIME, True),
+        ("scale-out", step_runner.NO_TIME, False),
+        ("leader-failover", "no other broker can take over", False),
+    ],
+)
+def test_the_default_time_may_not_leave_out_a_step_that_always_runs(name, reason, is_doubt):
+    assert bool(step_runner.doubts_of([StepRun("kill", "", "", 1, 2), StepRun(name, "", reason)], ["all"], False)) == is_doubt
 
 
 def losing(*fault):

@@ -8,7 +8,6 @@ import argparse
 import functools
 import json
 import shlex
-import subprocess
 import sys
 import threading
 import time
@@ -27,10 +26,7 @@ BUILDING = threading.Lock()
 
 @functools.cache
 def python_with_frameworks():
-    home = apps.BUILT / "frameworks"
-    subprocess.run([sys.executable, "-m", "venv", home], check=True)
-    subprocess.run([home / "bin" / "pip", "install", "-q", "quixstreams==3.28.1", "bytewax==0.21.1", "psycopg[binary]==3.2.10"], check=True)
-    return str(home / "bin" / "python")
+    return apps.python_with(apps.BUILT / "frameworks", "quixstreams==3.28.1", "bytewax==0.21.1", "psycopg[binary]==3.2.10")
 
 
 def quix(_, *arguments):
@@ -52,7 +48,8 @@ def spring(_, *arguments):
 def mirror(directory, support):
     home = apps.EXAMPLES / "mirror"
     (directory / "mm2.properties").write_text((home / "mm2.properties").read_text().replace("support = enabled", f"support = {support}"))
-    command = apps.java("org.apache.kafka.connect.mirror.MirrorMaker", project="mirror") + " {config} --clusters target"
+    worker = apps.java("org.apache.kafka.connect.mirror.MirrorMaker", project="mirror")
+    command = f"bash {shlex.quote(str(home / 'supervise.sh'))} {worker} {{config}} --clusters target"
     return "--plan", str(home / "mirror.yaml"), "--app", command, "--app-set", f"config={directory}/mm2.properties"
 
 

@@ -49,14 +49,31 @@ def python(name, *arguments):
     return shlex.join([sys.executable, str(EXAMPLES / "python" / name), *arguments])
 
 
-def changed(directory, name, *pairs):
-    """Returns the command that runs a copy of an example with each (old, new) replacement applied."""
-    source = (EXAMPLES / "python" / name).read_text()
+def text_of(source, pairs):
+    """Returns the file's text with each (old, new) replacement applied."""
+    text = source.read_text()
     for old, new in pairs:
-        assert old in source
-        source = source.replace(old, new)
-    (directory / name).write_text(source)
+        assert old in text, f"{source} lacks {old!r}"
+        text = text.replace(old, new)
+    return text
+
+
+def changed(directory, name, *pairs):
+    """Returns the command that runs a changed copy of an example."""
+    (directory / name).write_text(text_of(EXAMPLES / "python" / name, pairs))
     return shlex.join([sys.executable, str(directory / name)])
+
+
+def call(directory, *arguments):
+    done = subprocess.run(arguments, cwd=directory, capture_output=True, text=True, env=os.environ | {"CGO_ENABLED": "0"})
+    assert done.returncode == 0, told(done)
+
+
+def python_with(home, *requirements):
+    """Returns the interpreter of a virtual environment in `home`."""
+    call(None, sys.executable, "-m", "venv", "--without-pip", home)
+    call(None, sys.executable, "-m", "pip", "--python", home, "install", "-q", *requirements)
+    return str(home / "bin" / "python")
 
 
 @functools.cache
@@ -64,10 +81,7 @@ def _build(language, tool, *arguments):
     if not shutil.which(tool):
         pytest.skip(f"no {tool} here")
     with locked(BUILT):  # tests run in several processes
-        done = subprocess.run(
-            [tool, *arguments], cwd=EXAMPLES / language, capture_output=True, text=True, env=os.environ | {"CGO_ENABLED": "0"}
-        )
-    assert done.returncode == 0, told(done)
+        call(EXAMPLES / language, tool, *arguments)
 
 
 def java(*arguments, project="java"):

@@ -2,17 +2,14 @@
 
 import argparse
 import hashlib
-import os
 import shlex
 import shutil
-import subprocess
-import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 
-from apps import BUILT, EXAMPLES, JAVA
+from apps import BUILT, EXAMPLES, JAVA, call, python_with, text_of
 from harness import ROOT, ordeal, told, verdict
 
 from ordeal.locks import locked
@@ -20,11 +17,6 @@ from ordeal.validation.kafka_corpus import TABLE
 
 AT_LEAST_ONCE, EXACTLY_ONCE = "at-least-once", "exactly-once"
 GO_MODULES = {"franz-go": "github.com/twmb/franz-go", "sarama": "github.com/IBM/sarama", "kafka-go": "github.com/segmentio/kafka-go"}
-
-
-def _call(directory, *arguments):
-    done = subprocess.run(arguments, cwd=directory, capture_output=True, text=True, env=os.environ | {"CGO_ENABLED": "0"})
-    assert done.returncode == 0, told(done)
 
 
 @dataclass(frozen=True)
@@ -38,44 +30,35 @@ class Program:
 
     @property
     def name(self):
-        variant = hashlib.sha256(f"{self._text()} {self.arguments}".encode()).hexdigest()[:6]
+        variant = hashlib.sha256(f"{text_of(self.source, self.changes)} {self.arguments}".encode()).hexdigest()[:6]
         return f"{self.library}-{self.release}-{self.guarantee}-{variant}"
-
-    def _text(self):
-        text = self.source.read_text()
-        for old, new in self.changes:
-            assert old in text, f"{self.source} lacks {old!r}"
-            text = text.replace(old, new)
-        return text
 
     def command(self):
         home = BUILT / "clients" / self.name
         with locked(home):
             if not (built := home / "command").exists():
-                (file := home / self.source.name).write_text(self._text())
+                (file := home / self.source.name).write_text(text_of(self.source, self.changes))
                 build = {".py": self._python, ".java": self._java, ".go": self._go, ".mjs": self._node}[file.suffix]
                 built.write_text(shlex.join(map(str, build(home, file))))
         return f"{built.read_text()} {self.arguments}".strip()
 
     def _python(self, home, file):
-        _call(home, sys.executable, "-m", "venv", "--without-pip", "venv")
-        _call(home, sys.executable, "-m", "pip", "--python", "venv", "install", "-q", f"{self.library}=={self.release}")
-        return home / "venv" / "bin" / "python", file
+        return python_with(home / "venv", f"{self.library}=={self.release}"), file
 
     def _java(self, home, file):
         project, setting = ("spring", "spring.version") if self.library == "spring-kafka" else ("java", "kafka.version")
         options = (f"-D{setting}={self.release}", f"-DbuildDirectory={home}", f"-DoutputDirectory={home}/lib")
-        _call(EXAMPLES / project, "mvn", "-q", "-B", *options, "dependency:copy-dependencies")
-        _call(home, "javac", "-cp", "lib/*", file)
+        call(EXAMPLES / project, "mvn", "-q", "-B", *options, "dependency:copy-dependencies")
+        call(home, "javac", "-cp", "lib/*", file)
         return *JAVA, "-cp", f"{home}:{home}/lib/*", file.stem
 
     def _go(self, home, _):
         (home / "go.mod").write_text(f"module example\n\nrequire {GO_MODULES[self.library]} v{self.release}\n")
-        _call(home, "go", "build", "-mod=mod", "-buildvcs=false", "-o", "service", ".")
+        call(home, "go", "build", "-mod=mod", "-buildvcs=false", "-o", "service", ".")
         return [home / "service"]
 
     def _node(self, home, file):
-        _call(home, "npm", "install", "--silent", "--no-audit", "--prefix", home, f"{self.library}@{self.release}")
+        call(home, "npm", "install", "--silent", "--no-audit", "--prefix", home, f"{self.library}@{self.release}")
         return shutil.which("node"), file
 
     def trial(self, directory, *options):

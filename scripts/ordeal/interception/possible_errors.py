@@ -23,6 +23,7 @@ _GENERATION = f"{_MEMBER} ILLEGAL_GENERATION REBALANCE_IN_PROGRESS"
 _HEARTBEAT = f"{_GROUP} UNKNOWN_MEMBER_ID FENCED_MEMBER_EPOCH GROUP_MAX_SIZE_REACHED"
 _PRODUCER = f"{_LOADING} CONCURRENT_TRANSACTIONS PRODUCER_FENCED TRANSACTIONAL_ID_AUTHORIZATION_FAILED"
 _TRANSACTION = f"{_PRODUCER} INVALID_PRODUCER_ID_MAPPING"
+_SHARE_SESSION = "GROUP_AUTHORIZATION_FAILED SHARE_SESSION_NOT_FOUND INVALID_SHARE_SESSION_EPOCH"
 OF_IDEMPOTENT = "OUT_OF_ORDER_SEQUENCE_NUMBER UNKNOWN_PRODUCER_ID INVALID_PRODUCER_EPOCH"
 OF_ACKS_ALL = "NOT_ENOUGH_REPLICAS NOT_ENOUGH_REPLICAS_AFTER_APPEND REQUEST_TIMED_OUT"
 BY_API = {
@@ -41,6 +42,8 @@ BY_API = {
     "LeaveGroup": Errors(_GROUP, _MOVED),
     "ConsumerGroupHeartbeat": Errors(_HEARTBEAT, _MOVED),
     "ShareGroupHeartbeat": Errors(_HEARTBEAT, _MOVED),
+    "ShareFetch": Errors(_SHARE_SESSION),
+    "ShareAcknowledge": Errors(_SHARE_SESSION),
     "OffsetFetch": Errors(f"{_GROUP} {_MOVED}"),
     "OffsetCommit": Errors(f"{_GENERATION} {_TOPIC} STALE_MEMBER_EPOCH OFFSET_METADATA_TOO_LARGE", f"{_MOVED} REQUEST_TIMED_OUT"),
     "InitProducerId": Errors(f"{_PRODUCER} INVALID_TRANSACTION_TIMEOUT", _MOVED),
@@ -91,6 +94,8 @@ def is_possible(error: Error, request: Request) -> bool:
             return request.version <= 3  # only brokers send later versions
         case _, Error.FENCED_INSTANCE_ID:
             return bool(body.get("GroupInstanceId"))
+        case "ShareFetch", Error.SHARE_SESSION_NOT_FOUND | Error.INVALID_SHARE_SESSION_EPOCH:
+            return bool(body["ShareSessionEpoch"] != 0)  # that epoch opens a session
         case _, Error.STALE_MEMBER_EPOCH:
             return request.version >= 9
         case _, Error.FENCED_LEADER_EPOCH | Error.UNKNOWN_LEADER_EPOCH:

@@ -61,6 +61,8 @@ class Error(IntEnum):
     STALE_MEMBER_EPOCH = 113
     TRANSACTION_ABORTABLE = 120
     INVALID_RECORD_STATE = 121
+    SHARE_SESSION_NOT_FOUND = 122
+    INVALID_SHARE_SESSION_EPOCH = 123
 
 
 # The same request may succeed later, possibly at another broker. The failed attempt may have taken effect.

@@ -31,7 +31,7 @@ def apply(spec: Spec, arguments: argparse.Namespace, plan: plans.Plan) -> None:
         spec.app["steps"] = spec.app["steps"] or [steps.ALL]
         spec.plan_name, spec.plan_text, spec.faults = written.name, written.text, list(steps.VERBS)
         spec.repeats_app_steps = arguments.time is not None or written.time_s is not None
-        spec.time_s = spec.time_s if spec.repeats_app_steps else 2 * steps.TIME_S
+        spec.time_s = spec.time_s if spec.repeats_app_steps else steps.TIME_S + steps.ALWAYS_S * max(1, len(spec.app["stages"]))
 
 
 def _has_only_app_steps(plan: plans.Plan) -> bool:

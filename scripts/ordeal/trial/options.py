@@ -75,7 +75,7 @@ def add_trial_options(p) -> None:
     load.add_argument("--no-idempotence", dest="idempotence", action="store_false", help="disable idempotent producers")
     load.add_argument("--order", "--delivery", choices=workloads.ORDERS, help="the delivery semantics of the pipeline in the full and eos workloads (default exactly-once)")
     load.add_argument("--group-protocol", choices=group_protocol.CHOICES, help="the group protocol of the full, eos and group workloads: classic (default), consumer (KIP-848), or mixed for a random choice")
-    load.add_argument("--rate", type=int, metavar="N", help=f"the total records per second (default {DEFAULTS['rate']}, or {situation_options.RATE} for the default workload with situations; 0 means no limit); with --app, the input records per second (default 300)")
+    load.add_argument("--rate", type=int, metavar="N", help=f"the total records per second (default {DEFAULTS['rate']}, or {situation_options.RATE} for the default workload with situations; 0 means no limit); with --app, the input records per second (default up to 300, and 100 during its steps)")
     load.add_argument("--compression", choices=CODECS, help=f"the producers' compression codec (default {DEFAULTS['compression']})")
     load.add_argument("--producers", type=int, metavar="N", help=f"the total number of producers (default {DEFAULTS['producers']})")
     load.add_argument("--consumers", type=int, metavar="N", help=f"the total number of consumers with manually assigned partitions (default {DEFAULTS['consumers']})")

@@ -63,7 +63,7 @@ def filled(fields, topic_id):
     for field in (one for one in fields if one.tag < 0 and one.name != "ForgottenTopicsData"):
         value = filled(field.fields, topic_id) if field.fields else known.get(field.element, codec.default(field) or 0)
         request[field.name] = "" if field.type == "bytes" else [value] if field.type != field.element else value
-    return request | ({"Acks": -1} if "Acks" in request else {})
+    return request | {name: -1 for name in ("Acks", "ShareSessionEpoch") if name in request}
 
 
 @pytest.mark.parametrize("name", possible_errors.BY_API)

@@ -16,6 +16,30 @@ REMEMBERING = (
         open(seen, "w").close()
         bill = {""",
 )
+STORING = (
+    ('"earliest",', '"earliest", "enable.auto.offset.store": False,'),
+    ("message.key(), on_delivery=delivered", "None, on_delivery=lambda error, _, one=message: stored(error, one)"),
+    ("    producer.flush()", "    producer.poll(0.02)"),
+    ("def write()", "def stored(error, one):\n    delivered(error, one)\n    try:\n        consumer.store_offsets(one)\n    except KafkaException:\n        pass\n\n\ndef write()"),
+)
+CLOSING = (
+    ("import sys", "import signal\nimport sys"),
+    ("    producer.flush()", "    while producer.flush(0.1) and not stop:\n        pass"),
+    ("while True:", "stop = []\nsignal.signal(signal.SIGTERM, lambda *_: stop.append(1))\nwhile not stop:"),
+)
+REPEATING = (
+    ('"session.timeout.ms": 6000', '"session.timeout.ms": 45000'),
+    ("def finish() -> None:", "def finish() -> None:\n    global producer"),
+    (
+        "    producer.commit_transaction(30)",
+        """    try:
+        producer.commit_transaction(8)
+    except Exception:
+        producer = Producer(common | {"transactional.id": os.environ["ORDEAL_TRANSACTIONAL_ID"]})
+        producer.init_transactions(30)
+        return finish()""",
+    ),
+)
 
 
 def run(directory, code, *arguments, promise="at-least-once", **declared):
@@ -46,8 +70,23 @@ def test_a_commit_after_a_rejected_write_is_found_with_its_step_and_its_cause(tm
         ([IGNORING], "Produce:too-large", "at-least-once", "a write with MESSAGE_TOO_LARGE"),
         ([REMEMBERING], "Produce:restart-before", "at-least-once", "something that outlives a crash"),
         ([DYING], "OffsetCommit:permanent-error", "at-least-once", "was LeaveGroup"),
+        ([("    producer.flush()", "    producer.flush(5)")], "Produce:unavailable", "at-least-once", "a write with NOT_ENOUGH_REPLICAS"),
+        (STORING, "Produce:kill-during", "at-least-once", "before the output"),
+        (CLOSING, "Produce:sigterm-before", "at-least-once", "before the output"),
     ],
-    ids=["no-flush", "acks-1", "acks-0", "no-idempotence", "few-retries", "too-large", "marked-as-done", "dead-consumer"],
+    ids=[
+        "no-flush",
+        "acks-1",
+        "acks-0",
+        "no-idempotence",
+        "few-retries",
+        "too-large",
+        "marked-as-done",
+        "dead-consumer",
+        "flush-timeout",
+        "highest-acknowledged",
+        "no-final-flush",
+    ],
 )
 def test_a_mistake_fails_its_step(tmp_path, changes, step, promise, shown):
     output = run(tmp_path, 1, "--app-steps", step, command=apps.changed(tmp_path, "loop.py", *changes), promise=promise, patience_s=30)
@@ -58,6 +97,12 @@ def test_a_mistake_fails_its_step(tmp_path, changes, step, promise, shown):
 def test_a_consumer_that_does_not_wait_for_pending_offsets_is_named(tmp_path):
     command = apps.changed(tmp_path, "transactional.py", ("read_committed", "read_uncommitted"))
     assert "lacks RequireStable" in run(tmp_path, 1, command=command, steps=["EndTxn:delay"], promise="exactly-once", aborted=False)
+
+
+@pytest.mark.long
+def test_a_transaction_that_is_repeated_after_a_timeout_is_named(tmp_path):
+    command = apps.changed(tmp_path, "transactional.py", *REPEATING)
+    assert "a commit that times out may have succeeded" in run(tmp_path, 1, command=command, steps=["outage"], promise="exactly-once")
 
 
 @pytest.mark.long

@@ -1,7 +1,7 @@
 # ordeal run --plan docs/examples/app/mirror/mirror.yaml
 name: mirror
 app:
-  command: java -cp 'target/lib/*' org.apache.kafka.connect.mirror.MirrorMaker {config} --clusters target
+  command: bash supervise.sh java -cp 'target/lib/*' org.apache.kafka.connect.mirror.MirrorMaker {config} --clusters target
   config: mm2.properties
   instances: 1
   promise: exactly-once

@@ -88,7 +88,7 @@ class Causes:
             return "the application was stopped, and resumed from a point before an output that was already visible" if stop else ""
         if first.outcome != "plain":
             causes = (of(one, *pair) for of in (self._pending_offset, self._not_fenced) for pair in ((first, second), (second, first)))
-            return next(filter(None, causes), "") or self._read_again(one, first, second)
+            return next(filter(None, causes), "") or self._repeated(one, first, second) or self._read_again(one, first, second)
         commit = self.evidence.passing(one)
         if commit and commit.time_ms <= second.time_ms:
             return ""
@@ -243,6 +243,13 @@ class Causes:
                     "sendOffsetsToTransaction)"
                 )
         return ""
+
+    def _repeated(self, one: Input, first: Output, second: Output) -> str:
+        earlier, later = (atomicity.offset_in(self.evidence, output, one) for output in (first, second))
+        if not (earlier and later and atomicity.covers(earlier, one)):
+            return ""
+        faults = self._during(earlier.time_ms, self.evidence.transactions[first.transaction].time_ms + SLACK_MS)
+        return wire_causes.of_repeated_transaction(faults, earlier, later)
 
     def _read_again(self, one: Input, first: Output, second: Output) -> str:
         """Recognizes a first output whose transaction left the input uncommitted, so that the input was read again."""

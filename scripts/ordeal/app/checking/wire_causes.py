@@ -69,6 +69,17 @@ def of_duplicate(faults: list[Disruption], first: Output) -> str:
     return ""
 
 
+def of_repeated_transaction(faults: list[Disruption], first: Committed, second: Committed) -> str:
+    """Both commits cover the same input. `faults` were active when the transaction of the first one ended."""
+    is_lost = any(one.message == "EndTxn response" and first.instance in one.instances for one in faults)
+    if not is_lost or second.instance != first.instance or second.time_ms <= first.time_ms:
+        return ""
+    return (
+        f"the transaction was committed, but instance {first.instance} did not get the response and processed the input again "
+        "(a commit that times out may have succeeded)"
+    )
+
+
 def of_aborted_output(evidence: Evidence) -> str:
     if evidence.isolation_levels == [0]:
         return "the consumer fetches with isolation.level=read_uncommitted"

@@ -15,6 +15,7 @@ OUTAGE_S, TIME_S = 20, 180
 RATE = 100  # inputs per second after the warm-up, by default. A step holds a request, so more inputs would only slow the recovery.
 # Without --time, these run also after TIME_S, which an application that starts slowly spends on its first few steps.
 ALWAYS = ("sigterm", "leader-failover", "too-large", "restart-before", "coordinator-loading", "unavailable", "outage")
+ALWAYS_S = 420  # the most that they may take per stage
 OF_REQUESTS = {
     "kill-before": "the instance is killed before {request} reaches the broker",
     "permanent-error": "{request} fails with {permanent}",
@@ -24,8 +25,10 @@ OF_REQUESTS = {
     "kill-after": "the instance is killed before it gets the response to {request}",
     "delay": "{request} is delayed until the instance has lost its partitions",
     "pause-before": "the instance is paused, and loses its partitions, before {request} reaches the broker",
-    "rebalance": "each {request} ends with a reset of the connection, while the group rebalances",
-    "unavailable": f"{{request}} fails with a retriable error for {OUTAGE_S} s",
+    "rebalance": "{request} keeps ending with a reset of the connection, while the group rebalances",
+    "unavailable": f"{{request}} fails with a retriable error for {OUTAGE_S} s, and an instance that still commits is then killed",
+    "kill-during": "the instance is killed while one {request} is pending, and those to the other brokers succeed",
+    "sigterm-before": "the instance gets SIGTERM before {request} reaches the broker, and is killed if it waits for that",
     "too-large": "{request} fails with MESSAGE_TOO_LARGE, also if its batches are split, and then the instance is killed",
     "restart-before": "all instances are killed before {request} of one reaches the broker, and that one restarts first",
 }
@@ -35,7 +38,7 @@ OF_INSTANCES = {
     "pause": "an instance is paused beyond its session timeout",
     "coordinator-loading": "an instance's coordinators are loading, while it runs and while it restarts",
     "scale-out": "an instance is added, and removed again",
-    "outage": f"an instance reaches no broker for {OUTAGE_S} s",
+    "outage": f"an instance reaches no broker for {OUTAGE_S} s, from the moment at which a transaction commits if it has any",
 }
 OF_BROKERS = {
     "leader-failover": "a leader is isolated for one commit interval, and dies with the writes that it has not replicated",
@@ -49,6 +52,7 @@ OF_SERVICES = {
 ERRORS = ("permanent-error", "lost-response", "retriable-error")
 OF_READS = (*ERRORS, "pause-after", "kill-after", "delay")  # a read has no effect, so there is no difference before it
 OF_WRITES = (*OF_READS, "kill-before", "pause-before")
+WITHOUT_TRANSACTIONS = ("kill-during", "sigterm-before")  # the commit of a transaction waits for all of its writes
 
 
 class Api(NamedTuple):
@@ -59,15 +63,15 @@ class Api(NamedTuple):
 
 
 _TOPIC, _GROUP, _TRANSACTION = (f"{resource}_AUTHORIZATION_FAILED" for resource in ("TOPIC", "GROUP", "TRANSACTIONAL_ID"))
-LOADING, _NOT_LEADER = "COORDINATOR_LOAD_IN_PROGRESS", "NOT_LEADER_OR_FOLLOWER"
+LOADING, _NOT_LEADER, _SESSION = "COORDINATOR_LOAD_IN_PROGRESS", "NOT_LEADER_OR_FOLLOWER", "SHARE_SESSION_NOT_FOUND"
 APIS = {
-    "Produce": Api((*OF_WRITES, "unavailable", "too-large", "restart-before"), _NOT_LEADER, _TOPIC),
+    "Produce": Api((*OF_WRITES, "unavailable", "too-large", "restart-before", *WITHOUT_TRANSACTIONS), _NOT_LEADER, _TOPIC),
     "OffsetCommit": Api(OF_WRITES, "NOT_COORDINATOR", _GROUP),
     "TxnOffsetCommit": Api(OF_WRITES, "NOT_COORDINATOR", _GROUP),
     "EndTxn": Api(OF_WRITES, "NOT_COORDINATOR", _TRANSACTION),
-    "ShareAcknowledge": Api(OF_WRITES),
+    "ShareAcknowledge": Api(OF_WRITES, _SESSION, _GROUP),
     "Fetch": Api((*OF_READS, "rebalance"), _NOT_LEADER, _TOPIC),
-    "ShareFetch": Api(OF_WRITES),
+    "ShareFetch": Api(OF_WRITES, _SESSION, _GROUP),
     "AddPartitionsToTxn": Api(OF_WRITES, "CONCURRENT_TRANSACTIONS", _TOPIC),
     "AddOffsetsToTxn": Api(OF_WRITES, "CONCURRENT_TRANSACTIONS", _GROUP),
     "OffsetFetch": Api(OF_READS, LOADING, _GROUP, "rebalance"),
@@ -83,9 +87,9 @@ APIS = {
 COMMITS = ("OffsetCommit", "TxnOffsetCommit", "EndTxn", "ShareAcknowledge")
 PER_TOPIC = ("kill-before", "permanent-error")  # of Produce
 # A short trial gets the steps that find the most mistakes. The others follow in a random order, so that seeds complement each other.
-FIRST = ("kill-before", "permanent-error", "service-stall", "kill", "pause-after", "lost-response", "sigterm", "service-kill",
-         "leader-failover", "retriable-error", "rebalance", "delay", "too-large", "restart-before", "pause", "coordinator-loading",
-         "unavailable", "outage", "scale-out", "coordinator-failover", "kill-after")  # fmt: skip
+FIRST = ("kill-before", "permanent-error", "service-stall", "kill", "kill-during", "pause-after", "lost-response", "sigterm",
+         "sigterm-before", "service-kill", "leader-failover", "retriable-error", "rebalance", "delay", "too-large", "restart-before",
+         "pause", "coordinator-loading", "unavailable", "outage", "scale-out", "coordinator-failover", "kill-after")  # fmt: skip
 
 
 class Step(NamedTuple):
@@ -121,6 +125,8 @@ def of_stage(stage: str, apis: Collection[str], topics: Collection[str]) -> Iter
     yield from (Step(stage, "", failure) for failure in OF_INSTANCES)
     for api, failure in itertools.product(APIS, OF_REQUESTS):
         step = Step(stage, api, failure)
+        if failure in WITHOUT_TRANSACTIONS and "EndTxn" in apis and "OffsetCommit" not in apis:
+            continue
         if api in apis and failure in APIS[api].failures and (step.error or not failure.endswith("-error")):
             is_split = api == "Produce" and failure in PER_TOPIC and len(topics) > 1
             yield from (step._replace(subject=topic) for topic in (sorted(topics) if is_split else [""]))

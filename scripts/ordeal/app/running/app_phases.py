@@ -289,7 +289,7 @@ class AppPhases:
         evidence.cluster_doubts[:0] = doubts
         drain.conclude(evidence, unhealthy)
         evidence.steps, evidence.last_activities = runs, last_activities
-        evidence.doubts += doubts_of(runs, self.app.steps)
+        evidence.doubts += doubts_of(runs, self.app.steps, self.spec.repeats_app_steps)
         if recovery:
             recovery.describe(evidence)
         if self.wire:

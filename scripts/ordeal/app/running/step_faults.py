@@ -22,6 +22,20 @@ REQUEST_S = 8  # for a request that the instance makes all the time
 # A request is held for less than common request timeouts. After those, KAFKA-17754 lets it end another transaction.
 HELD_S = 6
 PAUSE_MAX_S, BRIEF_S, RUN_AHEAD_S = 10, 1.5, 0.3
+GRACE_S = 3  # between SIGTERM and SIGKILL, for an instance whose write cannot succeed
+# The outcome of app.request for each failure that is not an error, and whether the broker applies the request first.
+ON_WIRE = {
+    "kill-before": ("drop", False),
+    "kill-after": ("drop", True),
+    "kill-during": ("drop", False),
+    "sigterm-before": ("drop", False),
+    "restart-before": ("drop", False),
+    "pause-before": ("hold", False),
+    "pause-after": ("hold", True),
+    "delay": ("hold", False),
+    "lost-response": ("lose_response", True),
+    "rebalance": ("lose_response", True),
+}
 
 
 class StepFaults:
@@ -32,6 +46,7 @@ class StepFaults:
         self._monitor, self._app, self._groups = processes.monitor, processes.instances.app, recovery.groups
         self._ids = (f"a{number}" for number in itertools.count(1))
         self.deadline, self.status, self._instance = math.inf, "", 0
+        self.down: set[int] = set()  # the instances that have exited by themselves
 
     def wait(self, timeout_s: float, ready: Callable[[], object] = lambda: False) -> None:
         self._monitor.wait_for(ready, min(timeout_s, self.deadline - time.monotonic()), "drive", self.status)
@@ -92,44 +107,53 @@ class StepFaults:
             self._groups.expire(self._instance, with_static=False)
 
     def _of_request(self, step: Step) -> None:
-        action, _, moment = step.failure.partition("-")
-        outcome = step.error or {"lost": "lose_response", "rebalance": "lose_response", "kill": "drop", "restart": "drop"}.get(
-            action, "hold"
-        )
-        reply = action == "lost" or moment == "after" or (action == "delay" and "kill-before" not in steps.APIS[step.api].failures)
+        api = steps.APIS[step.api]
+        outcome, reply = ON_WIRE.get(step.failure, (step.error, False))
+        reply |= step.failure == "delay" and "kill-before" not in api.failures  # a late read must return an old result
         if reply and step.api == "Produce" and self._wire.acks == [0]:
             raise NotReached("with acks=0, there is no response")
-        if action == "unavailable" and self._wire.acks == [-1]:
+        if step.failure == "unavailable" and self._wire.acks == [-1]:
             outcome = "NOT_ENOUGH_REPLICAS"  # librdkafka does not count its retries after a change of leader
-        params = {"api": step.api, "outcome": outcome, "reply": reply, "topic": step.subject, "count": int(step.failure in steps.ERRORS)}
+        is_single = step.failure in (*steps.ERRORS, "kill-during")
+        params = {"api": step.api, "outcome": outcome, "reply": reply, "topic": step.subject, "count": int(is_single)}
         given = {key: value for key, value in params.items() if value} | {"timeout": f"{COMMAND_S}s"}
         # The fault of the request ends first, so that it cannot affect the next incarnation.
-        with contextlib.ExitStack() as of_process, self._active(steps.REQUEST, "", steps.APIS[step.api].trigger, **given):
-            if action == "kill":
-                self._let_run_ahead(until_commit=step.api == "Produce")
-                of_process.enter_context(self._active("proc.kill"))
-                of_process.callback(self._groups.expire, self._instance, with_static=False)
-            elif action == "restart":
-                self._let_run_ahead(until_commit=True)
-                self._kill_stage(step.stage, of_process)
-            elif step.failure == "too-large":
-                self._let_run_ahead(until_commit=True)
-                with contextlib.suppress(NotReached):  # it may have exited on the error
-                    of_process.enter_context(self._active("proc.kill"))
-                    of_process.callback(self._groups.expire, self._instance, with_static=False)
-            elif action == "pause":
-                of_process.enter_context(self._active("proc.pause"))
-                self._lose_partitions()
-            elif action == "delay":
-                self._lose_partitions()
-            elif action == "rebalance":
-                self._lose_partitions()
-                self.wait(HELD_S, self._recovery.is_complete)
-            elif action == "unavailable":
-                self.wait(steps.OUTAGE_S)
-            elif action == "permanent" and step.api == "OffsetFetch":  # a broker that denies it also denies the heartbeats
-                self.wait(RUN_AHEAD_S)
-                self._groups.expire(self._instance)
+        with contextlib.ExitStack() as of_process, self._active(steps.REQUEST, "", api.trigger, **given):
+            match step.failure:
+                case "kill-before" | "kill-after" | "kill-during" | "too-large":
+                    self._let_run_ahead(until_commit=step.api == "Produce")
+                    self._stop(of_process)
+                case "sigterm-before":
+                    self._stop(of_process, "proc.restart", timeout=f"{GRACE_S}s")
+                case "restart-before":
+                    self._let_run_ahead(until_commit=True)
+                    self._kill_stage(step.stage, of_process)
+                case "pause-before" | "pause-after":
+                    of_process.enter_context(self._active("proc.pause"))
+                    self._lose_partitions()
+                case "delay":
+                    self._lose_partitions()
+                case "rebalance":
+                    self._lose_partitions()
+                    self.wait(HELD_S, self._recovery.is_complete)
+                case "unavailable":
+                    self.wait(steps.OUTAGE_S / 2)
+                    before = self._work([self._instance], steps.COMMITS)
+                    self.wait(steps.OUTAGE_S / 2)
+                    if self._work([self._instance], steps.COMMITS) > before:  # it may have stopped waiting for its writes
+                        self._stop(of_process)
+                case "permanent-error" if step.api == "OffsetFetch":  # a broker that denies it also denies the heartbeats
+                    self.wait(RUN_AHEAD_S)
+                    self._groups.expire(self._instance)
+
+    def _stop(self, restarts: contextlib.ExitStack, verb: str = "proc.kill", **params: str) -> None:
+        """The instance stays down until `restarts` is closed, unless it has already exited on the failure of its request."""
+        try:
+            restarts.enter_context(self._active(verb, **params))
+        except NotReached:
+            if self._instance not in self.down:
+                raise
+        restarts.callback(self._groups.expire, self._instance, with_static=False)
 
     def _kill_stage(self, stage: str, restarts: contextlib.ExitStack) -> None:
         """The instance restarts alone, so that it gets its own partitions back with any assignor."""
@@ -137,7 +161,7 @@ class StepFaults:
         for one in peers:
             restarts.enter_context(self._active("proc.kill", host_of(one)))
         restarts.callback(self._await_work)
-        restarts.enter_context(self._active("proc.kill"))
+        self._stop(restarts)
         for one in (self._instance, *peers):
             restarts.callback(self._groups.expire, one)
 
@@ -149,9 +173,13 @@ class StepFaults:
 
     def _let_run_ahead(self, until_commit: bool) -> None:
         """An application that does not wait for the outcome gets the time to commit."""
-        before, timeout_s = self._work([self._instance], steps.COMMITS), min(HELD_S, 1.2 * self._progress.commit_interval_s)
-        self.wait(timeout_s * until_commit, lambda: self._work([self._instance], steps.COMMITS) > before)
+        before = self._work([self._instance], steps.COMMITS)
+        self.wait(self._until_commit_s * until_commit, lambda: self._work([self._instance], steps.COMMITS) > before)
         self.wait(RUN_AHEAD_S)
+
+    @property
+    def _until_commit_s(self) -> float:
+        return min(HELD_S, 1.2 * self._progress.commit_interval_s)
 
     def _lose_partitions(self) -> None:
         """Waits until the other members have taken over, unless an open transaction keeps them from it."""
@@ -170,8 +198,7 @@ class StepFaults:
                     self.wait(min(PAUSE_MAX_S, session_s(self._progress.logs) or PAUSE_MAX_S))
                     self._lose_partitions()
             case "outage":
-                with self._active("net.partition"):
-                    self.wait(steps.OUTAGE_S)
+                self._outage()
             case "coordinator-loading":
                 for trigger in ("", "restart") if self._work([self._instance], steps.COMMITS) else ("restart",):
                     with self._active(steps.REQUEST, "", trigger, outcome=steps.LOADING, timeout=f"{COMMAND_S}s"):
@@ -179,6 +206,16 @@ class StepFaults:
                     self.wait(self._app.start_s, self._recovery.is_complete)
             case "scale-out":
                 self._scale_out(step.stage)
+
+    def _outage(self) -> None:
+        """An application that times out in a commit must not assume that the transaction was aborted."""
+        with contextlib.ExitStack() as faults:
+            with contextlib.ExitStack() as of_commit:
+                if self._work([self._instance], ("EndTxn",)):
+                    with contextlib.suppress(NotReached):  # a standby commits nothing
+                        of_commit.enter_context(self._active(steps.REQUEST, api="EndTxn", outcome="lose_response", timeout=f"{COMMAND_S}s"))
+                faults.enter_context(self._active("net.partition"))
+            self.wait(steps.OUTAGE_S)
 
     def _scale_out(self, stage: str) -> None:
         spares = [one for one in self._processes.started if one > self._app.instances and self._app.stage_of(one) == stage][:1]
@@ -205,7 +242,7 @@ class StepFaults:
             if is_of_leader:
                 links = {"from": f"n{node}", "to": f"all - n{node}"}
                 faults.enter_context(self._active("net.partition", links, shape="link"))
-                self.wait(2 * RUN_AHEAD_S + min(HELD_S, 1.2 * self._progress.commit_interval_s))
+                self.wait(2 * RUN_AHEAD_S + self._until_commit_s)
             with self._active("proc.kill", f"n{node}"):
                 faults.close()
                 self.wait(steps.OUTAGE_S, lambda: holder() not in (node, -1))

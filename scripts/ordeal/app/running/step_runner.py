@@ -26,11 +26,16 @@ DURATIONS_S = {"outage": steps.OUTAGE_S, "unavailable": steps.OUTAGE_S, "pause":
 NEED_COMMITS = ("Produce:permanent-error", "Produce:unavailable", "leader-failover")
 
 
-def doubts_of(runs: list[StepRun], patterns: list[str]) -> list[str]:
-    """A pattern must have a step that was reached, and a stall must not have ended the steps, even if it was over later."""
+def doubts_of(runs: list[StepRun], patterns: list[str], has_own_time: bool) -> list[str]:
+    """A pattern must have a step that was reached, and a stall must not have ended the steps, even if it was over later.
+
+    Only a time that the user has set may leave out one of the steps that always run.
+    """
     selections = [[run for run in runs if steps.matches(run.name, pattern)] for pattern in patterns]
     missed = [some[0] for some in selections if all(run.missed for run in some)]
-    doubts = [f"the step {run.name} was not reached: {run.missed}" for run in missed]
+    if not has_own_time:
+        missed += [run for run in runs if run.missed == NO_TIME and any(steps.matches(run.name, one) for one in steps.ALWAYS)]
+    doubts = list(dict.fromkeys(f"the step {run.name} was not reached: {run.missed}" for run in missed))
     return doubts + [f"the steps ended early, because {run.missed}" for run in runs if run.missed.startswith(NOT_RECOVERED)][:1]
 
 
@@ -48,7 +53,6 @@ class StepRunner:
         self._steps = self._selected(target.spec.seed)
         self._queue = list(self._steps)
         self._runs: list[StepRun] = []
-        self._down: set[int] = set()  # the instances that have exited by themselves
         self._obstacle, self._began = NO_TIME, time.monotonic()
         self._monitor.observers.append(self)
 
@@ -58,7 +62,8 @@ class StepRunner:
     def _selected(self, seed: int) -> list[Step]:
         stages = {stage: self._instances(stage) for stage in sorted(self._app.stages) or [""]}
         apis = {stage: {api for one in some for api in self._wire.requests(one)} for stage, some in stages.items()}
-        possible = steps.listed(self._app, apis, {stage: self._wire.topics_written(some) for stage, some in stages.items()}, seed)
+        topics = {stage: self._wire.topics_written(some, self._app.output_topics) for stage, some in stages.items()}
+        possible = steps.listed(self._app, apis, topics, seed)
         for pattern in self._app.steps:
             if not any(steps.matches(step.name, pattern) for step in possible):
                 raise usage(f"the application has no step {pattern}, because it made no such request during the warm-up", steps.HELP)
@@ -67,9 +72,9 @@ class StepRunner:
     def event(self, event: dict[str, Any]) -> None:
         """An instance restarts after a second. From then on, its members may be those of the new process."""
         if event.get("event") == "app.start":
-            self._down.discard(instance_on(event["id"]))
+            self._faults.down.discard(instance_on(event["id"]))
         elif event.get("event") == "app.exit" and not event.get("expected") and instance_on(event["id"]) <= self._app.instances:
-            self._down.add(instance_on(event["id"]))
+            self._faults.down.add(instance_on(event["id"]))
             if time.monotonic_ns() - event["t"] < ACTIVE_NS:
                 self._recovery.groups.expire(instance_on(event["id"]), with_static=False)
 
@@ -112,7 +117,7 @@ class StepRunner:
         self._faults.wait(2 * POLL_S)
         progress.mark(progress.commit_interval_s < HELD_S or any(steps.matches(cause, one) for one in NEED_COMMITS))
         while time.monotonic() < deadline:
-            if all([progress.has_passed(), recovery.is_complete(), not self._down]):
+            if all([progress.has_passed(), recovery.is_complete(), not self._faults.down]):
                 return True
             if recovery.has_failed(progress.logs, progress.waiting()):
                 self._obstacle = f"{NOT_RECOVERED} {cause}"

@@ -62,7 +62,11 @@ class Warmup:
             return False
         states = States(self.app, evidence, records)
         undecided = [n for n, to in enumerate(self.app.outputs) if not (to.state or to.match == BY_CONTENT or states.can_infer(n))]
-        if undecided and not last and (len(_sample(evidence, now_ms, [])) < inputs.AMOUNTS or any(map(states.is_coalescing, undecided))):
+        if (
+            undecided
+            and not last
+            and (len(self._sample(evidence, now_ms, [])) < inputs.AMOUNTS or any(map(states.is_coalescing, undecided)))
+        ):
             return False  # a running value is inferred only from several outputs of one key
         self._settle_state(states, evidence, [one.time_ms for one in logs.generations[self.app.group]])
         return True
@@ -173,9 +177,9 @@ class Warmup:
             return True
         listing = {output.destination for output in evidence.outputs if len(output.ids or ()) > 1 and not self.app.joined}
         windows = [n for n, _ in open_ones if n in listing]
-        if last and 2 * len(_sample(evidence, now_ms, windows)) < len(_sample(evidence, now_ms, [])):
+        if last and 2 * len(self._sample(evidence, now_ms, windows)) < len(self._sample(evidence, now_ms, [])):
             windows = []  # too many inputs are in no output for that to be a delay
-        sample = _sample(evidence, now_ms, windows)
+        sample = self._sample(evidence, now_ms, windows)
         counts = [Counter(evidence.count(one, n) for one in sample) for n, _ in open_ones]
         if not last and (len(sample) < inputs.AMOUNTS or any(len(seen) > 1 or 0 in seen for seen in counts)):
             return False
@@ -206,6 +210,19 @@ class Warmup:
                 self.repeating.append(to.topic)
         return True
 
+    def _sample(self, evidence: Evidence, now_ms: int, windows: list[int]) -> list[Input]:
+        """Returns the most recent consecutive inputs that the group has committed, and whose windows have been closed."""
+        closed = evidence.last_with_output(windows)
+        # The first step waits for a stalled partition. In any other plan, a kill could revive it and hide the stall.
+        skipped = _stalled(evidence) if self.app.steps else set()
+
+        def is_done(one: Input) -> bool:
+            is_closed = all(closed.get((to, one.key), 0) >= one.id for to in windows)
+            return evidence.passed(one) and one.time_ms < now_ms - IN_FLIGHT_MS and is_closed
+
+        candidates = (one for one in evidence.visible_inputs if one.places[0][:2] not in skipped)
+        return list(itertools.takewhile(is_done, candidates))[-inputs.AMOUNTS :]
+
 
 def _look_alike(outputs: list[Output], records: list[Record]) -> bool:
     """Returns whether the outputs of one input may be duplicates: two are equal, or different producers wrote them."""
@@ -214,20 +231,7 @@ def _look_alike(outputs: list[Output], records: list[Record]) -> bool:
     return len(contents) < len(outputs) or len({output.producer for output in outputs}) > 1
 
 
-def _sample(evidence: Evidence, now_ms: int, windows: list[int]) -> list[Input]:
-    """Returns the most recent consecutive inputs that the group has committed, and whose windows have been closed."""
-    closed, stalled = evidence.last_with_output(windows), _stalled(evidence)
-
-    def is_done(one: Input) -> bool:
-        is_closed = all(closed.get((to, one.key), 0) >= one.id for to in windows)
-        return evidence.passed(one) and one.time_ms < now_ms - IN_FLIGHT_MS and is_closed
-
-    return list(itertools.takewhile(is_done, (one for one in evidence.visible_inputs if one.places[0][:2] not in stalled)))[
-        -inputs.AMOUNTS :
-    ]
-
-
 def _stalled(evidence: Evidence) -> set[Partition]:
-    """Returns the partitions that are far behind the others. The checks of recovery decide whether they catch up."""
+    """Returns the partitions that are far behind the others."""
     latest_ms = max((one.time_ms for one in filter(evidence.passed, evidence.visible_inputs)), default=0)
     return {one.places[0][:2] for one in evidence.visible_inputs if one.time_ms < latest_ms - STALLED_MS and not evidence.passed(one)}

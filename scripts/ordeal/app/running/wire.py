@@ -5,7 +5,7 @@ import socket
 import tempfile
 import threading
 import time
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from pathlib import Path
 from typing import Any
 
@@ -87,9 +87,14 @@ class Wire(Injector):
     def _sampled(self, api: str, instances: Iterable[int]) -> list[Values]:
         return [request for instance in instances for request in self._samples[instance, api].requests]
 
-    def topics_written(self, instances: Iterable[int]) -> set[str]:
-        topics = (topic for request in self._sampled("Produce", instances) for topic in request["TopicData"])
-        return {topic.get("Name") or self._topic_name(topic["TopicId"]) for topic in topics}
+    def topics_written(self, instances: Iterable[int], outputs: Collection[str]) -> set[str]:
+        """Leaves out an internal topic that is written only at the start, because a step would wait for it in vain."""
+        found = set()
+        for requests in (self._sampled("Produce", [instance]) for instance in instances):
+            for number, request in enumerate(requests):
+                names = (topic.get("Name") or self._topic_name(topic["TopicId"]) for topic in request["TopicData"])
+                found |= {name for name in names if name in outputs or number >= len(requests) // 2}
+        return found
 
     @property
     def acks(self) -> list[int]:

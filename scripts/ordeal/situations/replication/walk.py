@@ -319,7 +319,7 @@ class Walk:
     def record_coverage(self) -> None:
         if not self._journal.reached["isr-inspected"]:
             self._journal.record_missed("isr-inspected", "no follower reported its log end after an election")
-        if (not self._cluster.dates_metadata or set(self.suspicions) == {False}) and self.read_fetches():
+        if (not self._cluster.dates_metadata or self.suspicions[False] > self.suspicions[True]) and self.read_fetches():
             self._journal.record_missed(ON_WIRE, "checked only in part, because the age of the brokers' metadata cannot be proved")
         elif self.read_fetches():
             self._journal.record_reached(ON_WIRE)
