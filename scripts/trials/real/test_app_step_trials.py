@@ -20,7 +20,16 @@ STORING = (
     ('"earliest",', '"earliest", "enable.auto.offset.store": False,'),
     ("message.key(), on_delivery=delivered", "None, on_delivery=lambda error, _, one=message: stored(error, one)"),
     ("    producer.flush()", "    producer.poll(0.02)"),
-    ("def write()", "def stored(error, one):\n    delivered(error, one)\n    try:\n        consumer.store_offsets(one)\n    except KafkaException:\n        pass\n\n\ndef write()"),
+    (
+        "def write()",
+        """def stored(error, one):
+    delivered(error, one)
+    try:
+        consumer.store_offsets(one)
+    except KafkaException:
+        pass
+def write()""",
+    ),
 )
 CLOSING = (
     ("import sys", "import signal\nimport sys"),
@@ -103,6 +112,12 @@ def test_a_consumer_that_does_not_wait_for_pending_offsets_is_named(tmp_path):
 def test_a_transaction_that_is_repeated_after_a_timeout_is_named(tmp_path):
     command = apps.changed(tmp_path, "transactional.py", *REPEATING)
     assert "a commit that times out may have succeeded" in run(tmp_path, 1, command=command, steps=["outage"], promise="exactly-once")
+
+
+@pytest.mark.long
+def test_a_step_does_not_wait_for_the_timeout_of_an_abandoned_transaction(tmp_path):
+    changes = (('os.environ["ORDEAL_TRANSACTIONAL_ID"]', "os.urandom(8).hex()"), (": 10000", ": 900000"))
+    run(tmp_path, 0, command=apps.changed(tmp_path, "transactional.py", *changes), steps=["EndTxn:kill-before"], promise="exactly-once")
 
 
 @pytest.mark.long

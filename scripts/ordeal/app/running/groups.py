@@ -1,4 +1,4 @@
-"""Finds the instances among the members of an application's groups, and expires their sessions."""
+"""Finds the instances among the members of an application's groups, and expires their sessions and their pending offsets."""
 
 from collections.abc import Iterable, Mapping
 from typing import NamedTuple
@@ -13,7 +13,7 @@ from ordeal.situations.cluster import Cluster
 from ordeal.situations.outcomes import NotReached
 from ordeal.targets.base import Target
 
-CLASSIC = ""
+CLASSIC, ONGOING = "", "Ongoing"
 PROTOCOLS = ("Consumer", "Share", "Streams", CLASSIC)  # the prefixes of their APIs
 
 
@@ -75,3 +75,16 @@ class Groups:
                 if member.instance == instance and (with_static or not member.is_static):
                     removed |= not first_error(self._call(self.coordinator(name), api, {"GroupId": name, "MemberId": member.id} | more))
         return removed
+
+    def abort_pending_offsets(self, before_ms: int) -> None:
+        """Aborts the transactions that began before then and have offsets, as their coordinators would after the transaction timeout.
+
+        Others are left alone, because an application with checkpoints may commit them after a restart.
+        """
+        for node in self.cluster.nodes:
+            listed = self._call(node, "ListTransactions", {"StateFilters": [ONGOING]}).get("TransactionStates", ())
+            request = {"TransactionalIds": [one["TransactionalId"] for one in listed]}
+            for one in self._call(node, "DescribeTransactions", request).get("TransactionStates", ()):
+                has_offsets = any(topic["Topic"] == "__consumer_offsets" for topic in one["Topics"])
+                if has_offsets and one["TransactionState"] == ONGOING and one["TransactionStartTimeMs"] < before_ms:
+                    self._call(node, "InitProducerId", {key: one[key] for key in ("TransactionalId", "TransactionTimeoutMs")})
