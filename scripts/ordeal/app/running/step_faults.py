@@ -10,7 +10,7 @@ from ordeal.app.declared import services, steps
 from ordeal.app.declared.steps import Step
 from ordeal.app.running.app_processes import AppProcesses
 from ordeal.app.running.progress import Progress
-from ordeal.app.running.recovery import Recovery, session_s
+from ordeal.app.running.recovery import Recovery, session_s, wall_ms
 from ordeal.app.running.topic_feed import TopicFeed
 from ordeal.app.running.wire import Wire
 from ordeal.situations.cluster import Partition
@@ -22,6 +22,7 @@ REQUEST_S = 8  # for a request that the instance makes all the time
 # A request is held for less than common request timeouts. After those, KAFKA-17754 lets it end another transaction.
 HELD_S = 6
 PAUSE_MAX_S, BRIEF_S, RUN_AHEAD_S = 10, 1.5, 0.3
+ABANDONED_S = 10  # after which a transaction that a fault has interrupted is no longer expected to finish
 GRACE_S = 3  # between SIGTERM and SIGKILL, for an instance whose write cannot succeed
 # The outcome of app.request for each failure that is not an error, and whether the broker applies the request first.
 ON_WIRE = {
@@ -47,9 +48,25 @@ class StepFaults:
         self._ids = (f"a{number}" for number in itertools.count(1))
         self.deadline, self.status, self._instance = math.inf, "", 0
         self.down: set[int] = set()  # the instances that have exited by themselves
+        self._aborted_ms = 0
 
     def wait(self, timeout_s: float, ready: Callable[[], object] = lambda: False) -> None:
         self._monitor.wait_for(ready, min(timeout_s, self.deadline - time.monotonic()), "drive", self.status)
+
+    def abort_abandoned(self, interrupted_ms: int) -> None:
+        """Call it repeatedly while waiting for the application."""
+        if wall_ms() > max(interrupted_ms, self._aborted_ms) + 1000 * (ABANDONED_S + self._progress.commit_interval_s):
+            self._groups.abort_pending_offsets(interrupted_ms)
+            self._aborted_ms = wall_ms()
+
+    def _await_start(self, ready: Callable[[], bool]) -> None:
+        since_ms = wall_ms()
+
+        def is_ready() -> bool:
+            self.abort_abandoned(since_ms)
+            return ready()
+
+        self.wait(self._app.start_s, is_ready)
 
     def inject(self, step: Step, instance: int) -> None:
         self._instance = instance
@@ -96,7 +113,7 @@ class StepFaults:
         if trigger == "restart" or not self._groups.expire(self._instance):
             self._restart("proc.kill")
         worked = self._work([self._instance])
-        self.wait(self._app.start_s, lambda: has_fired() or (self._work([self._instance]) > worked and self._recovery.is_complete()))
+        self._await_start(lambda: has_fired() or (self._work([self._instance]) > worked and self._recovery.is_complete()))
         self.wait(BRIEF_S, has_fired)
 
     def _work(self, instances: list[int], apis: tuple[str, ...] = ("Produce", *steps.COMMITS)) -> int:
@@ -168,7 +185,7 @@ class StepFaults:
     def _await_work(self) -> None:
         before = self._work([self._instance])
         self._progress.mark(needs_commits=True)
-        self.wait(self._app.start_s, lambda: self._work([self._instance]) > before)
+        self._await_start(lambda: self._work([self._instance]) > before)
         self.wait(HELD_S, self._progress.has_passed)
 
     def _let_run_ahead(self, until_commit: bool) -> None:
@@ -203,7 +220,7 @@ class StepFaults:
                 for trigger in ("", "restart") if self._work([self._instance], steps.COMMITS) else ("restart",):
                     with self._active(steps.REQUEST, "", trigger, outcome=steps.LOADING, timeout=f"{COMMAND_S}s"):
                         self.wait(BRIEF_S)
-                    self.wait(self._app.start_s, self._recovery.is_complete)
+                    self._await_start(self._recovery.is_complete)
             case "scale-out":
                 self._scale_out(step.stage)
 

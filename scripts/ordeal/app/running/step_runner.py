@@ -21,7 +21,6 @@ from ordeal.testbed.app_hosts import instance_on
 NO_TIME, NOT_RECOVERED = "the time was up", "the application had not recovered from"
 WARM_UP = "the rebalances of the warm-up"
 POLL_S, ACTIVE_NS = 0.1, 5 * 10**8
-ABANDONED_S = 10  # after which a transaction from before the end of a step is no longer expected to finish
 DURATIONS_S = {"outage": steps.OUTAGE_S, "unavailable": steps.OUTAGE_S, "pause": HELD_S}
 # A kill before the next commit would hide a write that the application has given up, because the input would be read again.
 NEED_COMMITS = ("Produce:permanent-error", "Produce:unavailable", "leader-failover")
@@ -115,7 +114,7 @@ class StepRunner:
     def _await_recovery(self, cause: str, deadline: float) -> bool:
         recovery, progress = self._recovery, self._progress
         recovery.begin()
-        healed_ms, abandoned_at = wall_ms(), time.monotonic() + ABANDONED_S + progress.commit_interval_s
+        healed_ms = wall_ms()
         self._faults.wait(2 * POLL_S)
         progress.mark(progress.commit_interval_s < HELD_S or any(steps.matches(cause, one) for one in NEED_COMMITS))
         while time.monotonic() < deadline:
@@ -124,9 +123,7 @@ class StepRunner:
             if recovery.has_failed(progress.logs, progress.waiting()):
                 self._obstacle = f"{NOT_RECOVERED} {cause}"
                 break
-            if time.monotonic() > abandoned_at:
-                recovery.groups.abort_pending_offsets(healed_ms)
-                abandoned_at += ABANDONED_S
+            self._faults.abort_abandoned(healed_ms)
             self._faults.wait(POLL_S)
         return False
 
