@@ -175,6 +175,30 @@ def test_a_pending_offset_explains_a_duplicate_only_if_the_consumer_does_not_wai
     assert ("lacks RequireStable" in explanation(recording.assess("exactly-once", stable_offsets=stable))) == is_named
 
 
+@pytest.mark.parametrize("owner", [1, 2])
+def test_a_transaction_that_outlives_an_assignment_is_named_only_if_its_instance_gets_the_partition_back(owner):
+    recording = Recording(2)
+    recording.assign(1)
+    recording.transaction([0], 1)
+    recording.output(1, producer=1, transactional=True)
+    recording.assign(2)
+    recording.transaction([1], 2, producer=2)
+    recording.assign(owner)
+    recording.commit(2, producer=1, transactional=True)
+    recording.end(1)
+    assert ("instance 1 left a transaction open" in explanation(recording.assess("exactly-once"))) == (owner == 1)
+
+
+@pytest.mark.parametrize("host", ["c101", "c102"])
+def test_a_repeated_transaction_is_blamed_on_a_lost_response_only_of_its_own_instance(host):
+    recording = Recording(1)
+    recording.assign(1)
+    recording.transaction([0], 1)
+    recording.fault("app.request", host, 50, "EndTxn reply lost")
+    recording.transaction([0], 1)
+    assert ("may have succeeded" in explanation(recording.assess("exactly-once"))) == (host == "c101")
+
+
 @pytest.mark.parametrize(
     ("producer", "outcome", "is_named"), [(-1, "failed with X", True), (7, "failed with X", False), (-1, "held", False)]
 )

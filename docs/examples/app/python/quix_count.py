@@ -12,6 +12,8 @@ def counted(order: dict[str, Any], state: Any) -> dict[str, Any]:
     return order | {"seen": state.get("seen")}
 
 
+# Quix Streams 3.28.1 leaves its transaction open when it loses its partitions, and may commit it after it has rejoined.
+Application._on_lost = lambda *_: os._exit(1)
 app = Application(
     os.environ["ORDEAL_BOOTSTRAP_SERVERS"],
     consumer_group=os.environ["ORDEAL_GROUP_ID"],

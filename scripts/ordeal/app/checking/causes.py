@@ -87,7 +87,8 @@ class Causes:
             stop = self._stop_of(0, self._during(first.time_ms, second.time_ms))
             return "the application was stopped, and resumed from a point before an output that was already visible" if stop else ""
         if first.outcome != "plain":
-            causes = (of(one, *pair) for of in (self._pending_offset, self._not_fenced) for pair in ((first, second), (second, first)))
+            of_zombies = (self._pending_offset, self._not_fenced, self._outlived_assignment)
+            causes = (of(one, *pair) for of in of_zombies for pair in ((first, second), (second, first)))
             return next(filter(None, causes), "") or self._repeated(one, first, second) or self._read_again(one, first, second)
         commit = self.evidence.passing(one)
         if commit and commit.time_ms <= second.time_ms:
@@ -243,6 +244,18 @@ class Causes:
                     "sendOffsetsToTransaction)"
                 )
         return ""
+
+    def _outlived_assignment(self, one: Input, stale: Output, fresh: Output) -> str:
+        """Recognizes `stale` as the output of a transaction that stayed open while another instance owned the partition."""
+        own, other = (atomicity.offset_in(self.evidence, output, one) for output in (stale, fresh))
+        if not (own and other and stale.time_ms < other.time_ms < own.time_ms and other.instance not in (0, own.instance)):
+            return ""
+        if not own.instance or own.instance != self._instance_of(stale.producer, self.evidence.monotonic_ns(stale.time_ms)):
+            return ""
+        return (
+            f"instance {own.instance} left a transaction open while instance {other.instance} owned the partition, and committed it "
+            "when it got the partition back (abort the transaction when partitions are lost or revoked)"
+        )
 
     def _repeated(self, one: Input, first: Output, second: Output) -> str:
         earlier, later = (atomicity.offset_in(self.evidence, output, one) for output in (first, second))

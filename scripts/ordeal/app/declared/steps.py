@@ -27,7 +27,7 @@ OF_REQUESTS = {
     "pause-before": "the instance is paused, and loses its partitions, before {request} reaches the broker",
     "rebalance": "{request} keeps ending with a reset of the connection, while the group rebalances",
     "unavailable": f"{{request}} fails with a retriable error for {OUTAGE_S} s, and an instance that still commits is then killed",
-    "kill-during": "the instance is killed while one {request} is pending, and those to the other brokers succeed",
+    "kill-during": "the instance is killed while {request} is pending at one broker, and succeeds at the others",
     "sigterm-before": "the instance gets SIGTERM before {request} reaches the broker, and is killed if it waits for that",
     "too-large": "{request} fails with MESSAGE_TOO_LARGE, also if its batches are split, and then the instance is killed",
     "restart-before": "all instances are killed before {request} of one reaches the broker, and that one restarts first",
