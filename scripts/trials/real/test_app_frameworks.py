@@ -15,7 +15,7 @@ brokers = os.environ["ORDEAL_BOOTSTRAP_SERVERS"].split(",")
 flow = Dataflow("billing")
 orders = operators.input("orders", flow, KafkaSource(brokers, ["app-in"]))
 bills = operators.map("bill", orders, lambda order: KafkaSinkMessage(order.key, order.value))
-operators.output("bills", bills, KafkaSink(brokers, "app-out"))
+operators.output("bills", bills, KafkaSink(brokers, "app-out", add_config={"enable.idempotence": "true"}))
 """
 
 
