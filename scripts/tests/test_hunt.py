@@ -10,7 +10,7 @@ from test_cli import ordeal
 
 from ordeal.errors import OrdealError
 from ordeal.hunt import evidence, reductions, schedules, symptoms
-from ordeal.hunt.case import Case
+from ordeal.hunt.case import Case, of_trial
 from ordeal.hunt.search import Hunt
 from ordeal.hunt.shrinking import Result, Shrinker
 from ordeal.reports import hunt as pages
@@ -154,6 +154,20 @@ def test_a_round_that_lacks_a_needed_kind_of_step_suggests_a_further_cause(tmp_p
     hunt = Hunt(None, None, 1, ())
     hunt.results = {text: Result("a", tmp_path, text and Case([], {"rounds": [text]})) for text in minimal}
     assert hunt._new_in({"findings": {"a": {"rounds": [failing]}}}) == ({"a.2": ("a", failing)} if is_new else {})
+
+
+@pytest.mark.parametrize("begun", [[], ["kill n1"]])
+def test_a_case_has_only_the_rounds_that_its_trial_began(tmp_path, begun):
+    journal = Journal(tmp_path, {}, ())
+    for text in begun:
+        journal.record_round(text, "topic")
+    (tmp_path / "plan.yaml").write_text("situations: [all]\nrounds: [kill n1, kill n2]")
+    trial = {"spec": {"situations": ["all"], "time_s": 4}, "command": "ordeal run", "target": "ordeal"}
+    (tmp_path / "trial.json").write_text(json.dumps(trial))
+    symptom = {"situation": "rejected-batch", "since": 0, "t": 0}
+    smallest, *_, whole = reductions.guesses(of_trial(tmp_path, True), symptom, symptoms.events_of(tmp_path))
+    assert (smallest.get("rounds"), whole.get("rounds")) == (["idle"], begun or ["idle"])
+    assert smallest.spec(tmp_path, 1).min_faults == 0
 
 
 def test_the_remaining_step_of_a_plan_moves_to_the_start_of_a_short_trial():

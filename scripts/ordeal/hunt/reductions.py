@@ -23,17 +23,15 @@ def guesses(whole: Case, symptom: Row, events: list[Row]) -> Iterator[Case]:
     """Yields what the time and place of the violation suggest, from the smallest case to the whole trial."""
     situation = symptom["situation"] if symptom["situation"] not in catalog.AREAS["replication"] else ""
     narrow = whole.with_value("situations", [situation or "replication"])
-    if begun := [event for event in events if event["event"] == "round"]:
+    if whole.get("rounds"):
         if situation:
             yield narrow.with_value("rounds", [IDLE]).lasting(min(SHORTEST_S, time_of(whole)))
-        earlier = [event for event in begun if event["t"] < symptom["t"]]
+        earlier = [event for event in events if event["event"] == "round" and event["t"] < symptom["t"]]
         first = max(0, sum(event["t"] <= symptom["since"] for event in earlier) - 1)
         for chosen in (earlier[first:], earlier[max(0, first - 2) :]) if earlier else ():
             time_s = SHORTEST_S + REPETITIONS * max(AFTER_FAULTS_S, (symptom["t"] - chosen[0]["t"]) / 1e9)
             yield narrow.with_value("rounds", list(dict.fromkeys(event["name"] for event in chosen))).lasting(min(time_s, time_of(whole)))
-        whole = whole.with_value("rounds", [event["name"] for event in begun])
-        yield whole.with_value("situations", narrow.get("situations"))
-    elif situation:
+    if situation or whole.get("rounds"):
         yield narrow
     yield whole
 
