@@ -69,8 +69,8 @@ def test_a_bad_file_is_rejected_with_its_cause(tmp_path, given, message):
 
 
 @contextlib.contextmanager
-def registry():
-    stored = {}
+def registry(*first_statuses):
+    stored, statuses = {}, iter(first_statuses)
 
     class Handler(http.server.BaseHTTPRequestHandler):
         def do_POST(self):
@@ -79,7 +79,7 @@ def registry():
             self.do_GET()
 
         def do_GET(self):
-            self.send_response(200 if stored else 404)
+            self.send_response(next(statuses, 200 if stored else 404))
             self.end_headers()
             self.wfile.write(json.dumps(stored).encode())
 
@@ -87,6 +87,13 @@ def registry():
         threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
         yield f"127.0.0.1:{server.server_port}"
         server.shutdown()
+
+
+def test_a_registry_that_listens_before_it_is_ready_gets_the_request_again():
+    with registry(503, 500, 200, 409) as address:
+        assert Registry(address).frame("app-in", "AVRO", "{}", may_register=True) == b"\0\0\0\0\5"
+        with pytest.raises(OrdealError, match="409"):
+            Registry(address).frame("app-in", "AVRO", "{}", may_register=True)
 
 
 @pytest.mark.parametrize("schema", SCHEMAS)

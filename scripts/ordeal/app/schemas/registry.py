@@ -5,6 +5,7 @@ import http.client
 import importlib
 import json
 import struct
+import time
 import urllib.parse
 from collections.abc import Iterator, Mapping
 from typing import Any, Protocol
@@ -14,7 +15,7 @@ from ordeal.errors import OrdealError, usage
 SERVICE = "registry"
 FORMATS = {".avsc": "AVRO", ".proto": "PROTOBUF"}
 FRAME = struct.Struct(">xI")
-TIMEOUT_S = 10
+TIMEOUT_S, READY_S, RETRY_S = 10, 60, 0.2
 HELP = "see docs/reference/application.md"
 
 
@@ -53,25 +54,32 @@ class Registry:
         self._schemas: dict[int, Schema | None] = {}
         self.first_error = ""  # of a record that was left as it is
 
-    def _call(self, path: str, body: object = None) -> Any:
+    def _call(self, path: str, body: object = None, wait_s: float = 0) -> Any:
+        """A registry that is still loading its schemas, or has no leader yet, returns server errors."""
+        deadline = time.monotonic() + wait_s
+        status, content = self._request(path, body)
+        while status >= http.HTTPStatus.INTERNAL_SERVER_ERROR and time.monotonic() < deadline:
+            time.sleep(RETRY_S)
+            status, content = self._request(path, body)
+        if status != http.HTTPStatus.OK:
+            hint = "a running registry must already have the schema" if status == http.HTTPStatus.NOT_FOUND else "see the registry's log"
+            raise usage(f"the registry returned {status} for {path}: {content[:200].decode(errors='replace')}", hint)
+        return json.loads(content)
+
+    def _request(self, path: str, body: object) -> tuple[int, bytes]:
         with (
             reported_as(f"the registry's {path}"),
             contextlib.closing(http.client.HTTPConnection(self._address, timeout=TIMEOUT_S)) as link,
         ):
             headers = {"Content-Type": "application/vnd.schemaregistry.v1+json"}
             link.request("POST" if body else "GET", urllib.parse.quote(path), json.dumps(body) if body else None, headers)
-            if (response := link.getresponse()).status != http.HTTPStatus.OK:
-                text = response.read(200).decode(errors="replace")
-                raise usage(
-                    f"the registry returned {response.status} for {path}: {text}", "a running registry must already have the schema"
-                )
-            return json.load(response)
+            response = link.getresponse()
+            return response.status, response.read()
 
     def frame(self, topic: str, kind: str, text: str, may_register: bool) -> bytes:
         with reported_as("the registry"):
-            return FRAME.pack(
-                self._call(f"/subjects/{topic}-value{'/versions' * may_register}", {"schema": text, "schemaType": kind})["id"]
-            )
+            path = f"/subjects/{topic}-value{'/versions' * may_register}"
+            return FRAME.pack(self._call(path, {"schema": text, "schemaType": kind}, READY_S * may_register)["id"])
 
     def as_json(self, value: bytes) -> bytes:
         if len(value) <= FRAME.size or value[0] or not (number := FRAME.unpack_from(value)[0]):
