@@ -232,6 +232,14 @@ def test_a_partition_is_checked_further_until_its_log_is_affected(tmp_path):
     assert recorded == ["unfenced-fetch", "end-offset-regression", "lost-write"]
 
 
+@pytest.mark.parametrize(("unconfirmed", "confirmed", "reached"), [(0, 0, 1), (1, 0, 0), (2, 2, 1), (3, 2, 0)])
+def test_the_isr_is_checked_only_in_part_if_most_suspicions_stay_open(tmp_path, unconfirmed, confirmed, reached):
+    journal, cluster = Journal(tmp_path, {}, ()), SimpleNamespace(dates_metadata=True)
+    suspicions = {False: unconfirmed, True: confirmed}
+    Walk.record_coverage(SimpleNamespace(_journal=journal, _cluster=cluster, suspicions=suspicions, read_fetches=lambda: True))
+    assert journal.reached["fetches-inspected"] == reached
+
+
 def test_every_round_must_have_its_replicas_compared(tmp_path):
     journal = Journal(tmp_path, {"replicas-compared": ""}, ())
     journal.record_reached("replicas-compared")
