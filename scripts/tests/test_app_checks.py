@@ -228,7 +228,7 @@ def zombie(fault):
     recording.transaction([0], 1)
     recording.output(1, **txn())
     if fault:
-        recording.fault(*fault, 8000)
+        recording.fault(*fault[:2], 8000, *fault[2:])
     recording.now += 6000
     recording.assign(2)
     recording.transaction([1], 2, producer=2)
@@ -237,9 +237,11 @@ def zombie(fault):
     return recording.assess("exactly-once")
 
 
-@pytest.mark.parametrize(("kind", "was"), [("proc.pause", "paused"), ("net.partition", "partitioned from the network")])
+@pytest.mark.parametrize(
+    ("kind", "was"), [("proc.pause", "paused"), ("net.partition", "partitioned from the network"), ("app.request", "delayed")]
+)
 def test_an_instance_that_commits_after_losing_its_partition_was_not_fenced(kind, was):
-    found = zombie((kind, "c101"))
+    found = zombie((kind, "c101", "TxnOffsetCommit held"))
     assert violated(found) == {"app-doubled-output": 1}
     assert f"Cause: instance 1 was {was} at 00:01.900 and was not fenced" in explanation(found)
 

@@ -107,6 +107,13 @@ def losing(*fault):
         (("app.request", "c102", "Produce failed with INVALID_RECORD"), -1, ""),
         (("app.request", "c101", "Produce reply dropped"), -1, ""),
         (("app.request", "c101", "OffsetCommit failed with NOT_COORDINATOR"), -1, ""),
+        (("app.request", "c101", "OffsetFetch failed with X"), -1, "instead of at the committed offset"),
+        (("app.request", "c101", "Fetch failed with X"), -1, "must not discard other records"),
+        (("app.request", "c101", "AddOffsetsToTxn failed with X"), -1, "seek to the committed offsets"),
+        (("app.request", "c102", "AddOffsetsToTxn failed with X"), -1, ""),
+        (("app.request", "c101", "AddOffsetsToTxn held"), -1, ""),
+        (("net.partition", "c101"), -1, "a network partition had blocked"),
+        (("net.partition", "c102"), -1, ""),
     ],
 )
 def test_the_wire_explains_a_loss_only_if_it_shows_the_cause(fault, acks, cause):
@@ -137,6 +144,91 @@ def test_a_write_that_fails_after_the_commit_does_not_explain_the_loss():
     recording.now += 1000
     recording.fault("app.request", "c101", 50, "Produce failed with NOT_LEADER_OR_FOLLOWER")
     assert "Cause: the producer writes with acks=1" in explanation(recording.assess("at-least-once", acks=[1]))
+
+
+@pytest.mark.parametrize(("after_commit_ms", "cause"), [(-5, "committed the offset anyway"), (5, "a write was then rejected")])
+def test_a_rejection_counts_as_ignored_only_if_it_preceded_the_commit(after_commit_ms, cause):
+    recording = losing("proc.kill", "c102")
+    fired_ns = {"app.request": (recording.now + after_commit_ms) * 10**6}
+    recording.now += 20
+    recording.fault("app.request", "c101", 50, "Produce failed with X")
+    assert cause in explanation(recording.assess("at-least-once", fired_ns=fired_ns))
+
+
+@pytest.mark.parametrize(("host", "commits_again"), [("c102", False), ("c102", True), ("c101", False), ("n1", False)])
+def test_only_the_last_commit_of_an_undisturbed_owner_is_blamed_on_the_rebalance(host, commits_again):
+    recording = losing("proc.kill", host)
+    if commits_again:
+        recording.commit(3)
+    recording.assign(2)
+    assert ("when partitions are revoked" in explanation(recording.assess("at-least-once"))) == (host == "c102" and not commits_again)
+
+
+def test_a_loss_at_a_rebalance_does_not_belong_to_the_next_step():
+    recording = Recording(3)
+    recording.assign(1)
+    recording.output(0, 2)
+    recording.commit(3)
+    recording.assign(2)
+    recording.fault("app.request", "c101", 50, "Produce failed with X")
+    runs = [StepRun("a", "", "", 1, recording.now), StepRun("b", "", "", recording.now, recording.now + 100)]
+    found = explanation(recording.assess("at-least-once", steps=runs, acks=[-1]))
+    assert "when partitions are revoked" in found and found.endswith("--app-steps a") and "failed with X" not in found
+
+
+def test_a_loss_that_one_step_repeats_is_reported_before_one_of_the_warm_up():
+    recording = Recording(4)
+    recording.output(1, 3)
+    recording.commit(2)
+    recording.now += 5000
+    runs = [StepRun("a", "", "", recording.now, recording.now + 200)]
+    recording.commit(4)
+    assert explanation(recording.assess("at-least-once", steps=runs)).endswith("--app-steps a")
+
+
+@pytest.mark.parametrize("early", [2, 3])
+def test_commits_beyond_the_end_of_a_partition_explain_a_loss(early):
+    recording = Recording(0)
+    for serial in range(early):
+        recording.commit(serial + 1)
+        recording.input(serial)
+        recording.output(serial)
+    recording.input(early)
+    recording.input(early + 1)
+    recording.output(early + 1)
+    recording.commit(early + 2)
+    assert ("beyond the end" in explanation(recording.assess("at-least-once"))) == (early == 3)
+
+
+@pytest.mark.parametrize(("how", "cause"), [({}, "outside of any transaction"), ({"producer": 1, "transactional": True}, "by an earlier")])
+@pytest.mark.parametrize("early", [2, 3])
+def test_commits_before_the_transactions_of_other_inputs_explain_a_loss(how, cause, early):
+    recording = Recording(5)
+    recording.assign(1)
+    recording.commit(early + 1, **how)
+    recording.transaction([], early + 1)
+    recording.transaction(range(1, early + 1), early + 1)
+    recording.transaction(range(early + 1, 5), 5)
+    assert (f"Cause: offsets are committed {cause}" in explanation(recording.assess("exactly-once"))) == (early == 3)
+
+
+def test_a_transaction_before_a_rebalance_is_not_taken_for_a_commit_on_revocation():
+    recording = Recording(3)
+    recording.assign(1)
+    recording.transaction([0, 2], 3)
+    recording.assign(2)
+    assert "Cause" not in explanation(recording.assess("exactly-once"))
+
+
+@pytest.mark.parametrize("rebalances", [True, False])
+def test_a_duplicate_within_one_transaction_names_a_rebalance_after_its_input(rebalances):
+    recording = Recording(0)
+    recording.assign(1)
+    recording.input(0)
+    if rebalances:
+        recording.assign(1)
+    recording.transaction([0, 0], 1)
+    assert ("A rebalance ended" in explanation(recording.assess("exactly-once"))) == rebalances
 
 
 @pytest.mark.parametrize("is_restarted", [True, False])
@@ -225,6 +317,13 @@ def test_an_owner_that_only_sends_heartbeats_explains_a_stall(fetch_s, heartbeat
     owner = LastActivity(1, "", 0, [], [("app-in", 0)], 1000 * fetch_s, 1000 * heartbeat_s)
     found = explanation(Recording(1).assess("at-least-once", recovery="stuck", last_activities=[owner]))
     assert "Instance 1 owns app-in/0" in found and ("but no Fetch since" in found) == is_named
+
+
+@pytest.mark.parametrize(("request_s", "is_named"), [(2, True), (35, False)])
+def test_an_owner_whose_client_only_prefetches_explains_a_stall(request_s, is_named):
+    owner = LastActivity(1, "Produce", 1000 * request_s, [], [("app-in", 0)], 40_000, 40_000)
+    found = explanation(Recording(1).assess("at-least-once", recovery="stuck", last_activities=[owner]))
+    assert ("but no write or commit since" in found) == is_named
 
 
 def test_a_loss_belongs_to_the_step_in_which_it_was_committed():

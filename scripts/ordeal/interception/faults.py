@@ -3,6 +3,7 @@
 import contextlib
 import dataclasses
 import threading
+import time
 from collections.abc import Callable
 from typing import Literal
 
@@ -26,6 +27,7 @@ class Fault(contextlib.AbstractContextManager["Fault"]):
 
     def __init__(self, description: str, heal: Callable[[], object], fired: int = 0):
         self.description, self.fired = description, fired
+        self.first_fired_ns = 0
         self.requests: list[codec.Values] = []  # with Kafka's field names
         self.unmatched: set[str] = set()  # describes the other requests of its API
         self._heal: Callable[[], object] | None = heal
@@ -36,6 +38,7 @@ class Fault(contextlib.AbstractContextManager["Fault"]):
 
     def fire(self, request: codec.Values) -> None:
         with self._changed:
+            self.first_fired_ns = self.first_fired_ns or time.monotonic_ns()
             self.fired += 1
             self.requests += [request] * (self.fired <= REQUESTS_MAX)
             self._changed.notify_all()

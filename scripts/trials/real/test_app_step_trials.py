@@ -36,6 +36,21 @@ CLOSING = (
     ("    producer.flush()", "    while producer.flush(0.1) and not stop:\n        pass"),
     ("while True:", "stop = []\nsignal.signal(signal.SIGTERM, lambda *_: stop.append(1))\nwhile not stop:"),
 )
+SKIPPING = (
+    ("on_revoke=", "on_assign=assigned, on_revoke="),
+    (
+        "def write()",
+        """def assigned(_, partitions):
+    try:
+        consumer.committed(partitions, 5)
+    except KafkaException:
+        for one in partitions:
+            one.offset = -1
+        consumer.assign(partitions)
+def write()""",
+    ),
+)
+DISCARDING = (("lambda *_: finish()", "lambda *_: (commit(), batch.clear())"), ("+ 0.1", "+ 0.7"))
 REPEATING = (
     ('"session.timeout.ms": 6000', '"session.timeout.ms": 45000'),
     ("def finish() -> None:", "def finish() -> None:\n    global producer"),
@@ -48,6 +63,10 @@ REPEATING = (
         producer.init_transactions(30)
         return finish()""",
     ),
+)
+SLOW_AFTER_PAUSE = (
+    (": 10000", ": 60000"),
+    ("producer.init_transactions(30)", "signal.signal(signal.SIGCONT, lambda *_: time.sleep(20))\nproducer.init_transactions(30)"),
 )
 
 
@@ -82,6 +101,8 @@ def test_a_commit_after_a_rejected_write_is_found_with_its_step_and_its_cause(tm
         ([("    producer.flush()", "    producer.flush(5)")], "Produce:unavailable", "at-least-once", "a write with NOT_ENOUGH_REPLICAS"),
         (STORING, "Produce:kill-during", "at-least-once", "before the output"),
         (CLOSING, "Produce:sigterm-before", "at-least-once", "before the output"),
+        (SKIPPING, "OffsetFetch:permanent-error", "at-least-once", "instead of at the committed offset"),
+        (DISCARDING, "scale-out", "at-least-once", "when partitions are revoked"),
     ],
     ids=[
         "no-flush",
@@ -95,6 +116,8 @@ def test_a_commit_after_a_rejected_write_is_found_with_its_step_and_its_cause(tm
         "flush-timeout",
         "highest-acknowledged",
         "no-final-flush",
+        "starts-at-the-end",
+        "commit-on-revoke",
     ],
 )
 def test_a_mistake_fails_its_step(tmp_path, changes, step, promise, shown):
@@ -117,7 +140,23 @@ def test_a_transaction_that_is_repeated_after_a_timeout_is_named(tmp_path):
 @pytest.mark.long
 def test_a_step_does_not_wait_for_the_timeout_of_an_abandoned_transaction(tmp_path):
     changes = (('os.environ["ORDEAL_TRANSACTIONAL_ID"]', "os.urandom(8).hex()"), (": 10000", ": 900000"))
-    run(tmp_path, 0, command=apps.changed(tmp_path, "transactional.py", *changes), steps=["EndTxn:kill-before"], promise="exactly-once")
+    command = apps.changed(tmp_path, "transactional.py", *changes)
+    assert "until its timeout of 900 s" in run(tmp_path, 0, command=command, steps=["EndTxn:kill-before"], promise="exactly-once")
+    assert "aborted an abandoned transaction" in verdict(tmp_path)["app_steps"][0]["outcome"]
+
+
+@pytest.mark.long
+def test_a_slow_transaction_of_a_running_instance_is_not_aborted(tmp_path):
+    command = apps.changed(tmp_path, "transactional.py", *SLOW_AFTER_PAUSE)
+    run(tmp_path, 0, command=command, steps=["TxnOffsetCommit:pause-after"], promise="exactly-once")
+    assert verdict(tmp_path)["app_steps"][0]["outcome"] == "no anomaly"
+
+
+@pytest.mark.long
+def test_a_fenced_producer_that_is_replaced_without_a_rewind_is_named(tmp_path):
+    command = apps.changed(tmp_path, "transactional.py", *REPEATING, ("        return finish()", ""))
+    output = run(tmp_path, 1, command=command, steps=["EndTxn:timeout"], promise="exactly-once")
+    assert "continued without writing it again" in output and "add --app-steps EndTxn:timeout" in output
 
 
 @pytest.mark.long

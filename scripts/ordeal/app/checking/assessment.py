@@ -75,8 +75,8 @@ class Assessment:
         self.untested += [NO_KILL] if evidence.checkpoints and wants_faults and in_processing and not stopped else []
         self.results = [self._check(one) for one in properties.ALL if one.listed(evidence)]
         findings = {result.of: result.findings for result in self.results}
-        self.explainer = Explainer(evidence, disruptions, Causes(evidence, disruptions, findings[LOST], findings[AHEAD]))
-        self.steps = StepResults(evidence, disruptions)
+        causes = Causes(evidence, disruptions, findings[LOST], findings[AHEAD], findings[WITHOUT_COMMIT])
+        self.explainer, self.steps = Explainer(evidence, disruptions, causes), StepResults(causes)
         self.upheld = [promise for promise in PROMISES if self._is_upheld(promise)]
         self.promise = evidence.promise or next(iter(self.upheld), "")
         self.required = [result for result in self.results if self._is_required(result.of)]
@@ -212,7 +212,8 @@ class Assessment:
                 groups.append([])
             groups[-1].append(finding)
         explained = [(group, *self._explain(result.of, group)) for group in groups]
-        explained.sort(key=lambda episode: not episode[2].cause)  # an episode whose cause is known helps more, so it comes first
+        # An episode helps more if its cause is known, or if one step repeats it.
+        explained.sort(key=lambda episode: (not episode[2].cause, not self.steps.step_of(result.of, episode[1])))
         return [
             self._episode(replace(result, findings=group), result in self.violated, finding, explanation)
             for group, finding, explanation in explained[:EPISODES_MAX]
@@ -231,13 +232,14 @@ class Assessment:
     def _episode(self, part: Result, violated: bool, first: Finding, explanation: Explanation) -> Row:
         from_ns, to_ns = self.evidence.monotonic_ns(first.from_ms), self.evidence.monotonic_ns(max(first.from_ms, first.to_ms))
         with_faults = part.of not in FAULT_INDEPENDENT and not explanation.regardless_of_faults
-        then = self.disruptions.during(from_ns - AROUND_NS[0], from_ns + AROUND_NS[1]) if with_faults else []
+        step, again = self.steps.step_of(part.of, first) if with_faults else None, []
+        until_ns = min(from_ns + AROUND_NS[1], self.evidence.monotonic_ns(step.to_ms)) if step else from_ns + AROUND_NS[1]
+        then = self.disruptions.during(from_ns - AROUND_NS[0], until_ns) if with_faults else []
         if with_faults and not then and part.of in (DUPLICATED, DUPLICATED_IN_SINK, *properties.OF_STATE):
             then = self.disruptions.during(from_ns, to_ns)  # a duplicate or a total may be written much later
         done = "; ".join(f"{one.description} at {self.disruptions.moment(one.from_ns)}" for one in then)
         around = [f"Faults at that time: {done}." if then else "No fault was active at that time."] if with_faults else []
         around = [] if first.absence else around  # it is not known when the instance left
-        step, again = self.steps.step_of(part.of, first) if with_faults else None, []
         if step:
             around.insert(0, f"Step {step.name}: {step.description}.")
             again = [f"To repeat only this step, add --app-steps {step.name}"]

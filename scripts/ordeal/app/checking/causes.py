@@ -21,12 +21,13 @@ RESUMED_MS = 10_000  # how long a resumed instance may take to finish the transa
 PATTERN = 3  # fewer occurrences than this may be coincidence
 # The kinds of disruption that stop an instance; "" is an unexpected exit.
 STOPS = ("proc.kill", "proc.restart", "node.power_cut", "node.crash", "node.amnesia", "node.rollback", "")
+SUSPENSIONS = {"proc.pause": "paused", "net.partition": "partitioned from the network", "held": "delayed"}  # by kind or outcome
 
 
 class Causes:
-    def __init__(self, evidence: Evidence, disruptions: Disruptions, lost: list[Finding], ahead: list[Finding]):
-        """`lost` and `ahead` are the findings of the checks with those names."""
-        self.evidence, self.disruptions, self._lost, self._ahead = evidence, disruptions, lost, ahead
+    def __init__(self, evidence: Evidence, disruptions: Disruptions, lost: list[Finding], ahead: list[Finding], separate: list[Finding]):
+        """The lists are the findings of three checks. `separate` has the outputs that were not committed with their offsets."""
+        self.evidence, self.disruptions, self._lost, self._ahead, self._separate = evidence, disruptions, lost, ahead, separate
 
     def signs_of_routing(self, finding: Finding) -> list[str]:
         """Returns observations which suggest that the application drops or reroutes this input on purpose, and not because of a fault."""
@@ -44,7 +45,8 @@ class Causes:
         alike = self._by_amount[_amount(one)]
         if len(alike) >= PATTERN and all(finding.destination in evidence.lacking(other) for other in alike):
             signs.append(f"All {len(alike)} inputs with amount {_amount(one)} lack this output, regardless of when they were written.")
-        if self._lost_without_faults >= PATTERN and evidence.acks != [0]:  # with acks=0, any closed connection loses writes
+        needs_no_fault = evidence.acks == [0] or self._of_early_commits  # with acks=0, any closed connection loses writes
+        if self._lost_without_faults >= PATTERN and not needs_no_fault:
             signs.append(f"{self._lost_without_faults:,} of the lost inputs were written and committed while no fault was active.")
         return signs
 
@@ -53,14 +55,49 @@ class Causes:
         skipped = commit and wire_causes.of_skip(
             self.evidence, self._during(finding.input.time_ms, commit.time_ms), commit, finding.outputs
         )
-        return skipped or self._of_loss_in_logs(finding) or self.of_loss_on_wire(finding)
+        of_commit = skipped or self._of_early_commits or self._of_loss_at_rebalance(finding)
+        return of_commit or self._of_loss_in_logs(finding) or self.of_loss_on_wire(finding)
+
+    @cached_property
+    def commits_follow_writes(self) -> bool:
+        """Whether every output was replicated before its offset was committed, so that no fault after a commit explains a loss."""
+        return self.evidence.acks == [-1] and not self._ahead and any(checks.commits_and_first_outputs(self.evidence))
+
+    @cached_property
+    def _of_early_commits(self) -> str:
+        """Recognizes a way of committing that shows in the inputs that were not lost, and can lose others without a fault."""
+
+        def before(times: Iterable[tuple[Committed | None, int]]) -> list[Committed]:
+            return [one for one, at_ms in times if one and one.time_ms < at_ms and self.evidence.comparable(one.time_ms, at_ms)]
+
+        if len(early := before((one.commit, one.input.time_ms) for one in self._ahead)) >= PATTERN:
+            return f"the application commits offsets beyond the end of a partition (seen for {len(early):,} other inputs)"
+        early = before((one.commit, one.outputs[0].time_ms) for one in self._separate if one.outputs[0].outcome != "plain")
+        how = "outside of any transaction (enable.auto.commit)" if any(one.producer < 0 for one in early) else "by an earlier transaction"
+        return f"offsets are committed {how}, before the output is written (seen for {len(early):,} other inputs)" * (len(early) >= PATTERN)
+
+    def _of_loss_at_rebalance(self, finding: Finding) -> str:
+        """Recognizes the last commit of an undisturbed owner before a rebalance. One that always commits early may lose the input later."""
+        commit = finding.commit
+        if not (commit and commit.instance) or commit.producer >= 0 or finding.outputs or self._ahead:
+            return ""
+        ended_ms = next((at for at in self.evidence.rebalances_ms if 0 <= at - commit.time_ms < RESUMED_MS), 0)
+        times = self._commit_times.get(commit.place[:2], [])
+        if not ended_ms or bisect.bisect_left(times, ended_ms) > bisect.bisect_right(times, commit.time_ms):
+            return ""
+        if any(commit.instance in one.instances or not one.instances for one in self._during(finding.input.time_ms, ended_ms)):
+            return ""
+        return (
+            f"instance {commit.instance} committed the offset at a rebalance and never wrote the output, although no fault hit it "
+            "(when partitions are revoked, commit only the records that have been processed)"
+        )
 
     def of_loss_on_wire(self, finding: Finding) -> str:
         """With acks=1, the leader may die shortly after the commit. Otherwise, a later fault belongs to the next step."""
         until_ms = (finding.commit or finding.input).time_ms + SLACK_MS // 10
         faults = self._during(finding.input.time_ms, until_ms)
         faults += [one for one in self._during(until_ms, until_ms + RESUMED_MS) if self.evidence.acks == [1] and not one.instances]
-        return wire_causes.of_loss(self.evidence, faults, finding.commit.instance if finding.commit else 0)
+        return wire_causes.of_loss(self.evidence, faults, finding.commit)
 
     def _of_loss_in_logs(self, finding: Finding) -> str:
         commit = finding.commit
@@ -136,7 +173,7 @@ class Causes:
         return self._poison_before(finding) or self._abandoned(finding.input)
 
     def _abandoned(self, waiting: Input) -> str:
-        """Recognizes an owner that goes on with its other partitions, or that has stopped fetching."""
+        """Recognizes an owner that goes on with its other partitions, or of which only the client's own threads are active."""
         evidence, place = self.evidence, waiting.places[0]
         if not (owner := next((one for one in evidence.last_activities if place[:2] in one.stalled), None)):
             return ""
@@ -146,10 +183,10 @@ class Causes:
         others = (one for one in evidence.commits if one.instance == owner.instance and one.place[:2] not in owner.stalled)
         if any(evidence.monotonic_ns(one.time_ms) > overdue_ns for one in others):
             return f"{stopped}, although it went on committing other partitions"
-        if 0 < owner.fetch_ms < owner.heartbeat_ms - RESUMED_MS and evidence.monotonic_ns(owner.heartbeat_ms) > overdue_ns:
-            return (
-                f"{stopped}: it still sends heartbeats, but no Fetch since {self.disruptions.moment(evidence.monotonic_ns(owner.fetch_ms))}"
-            )
+        for what, last_ms in (("Fetch", owner.fetch_ms), ("write or commit", owner.request_ms * bool(owner.request))):
+            if 0 < last_ms < owner.heartbeat_ms - RESUMED_MS and evidence.monotonic_ns(owner.heartbeat_ms) > overdue_ns:
+                since = self.disruptions.moment(evidence.monotonic_ns(last_ms))
+                return f"{stopped}: it still sends heartbeats, but no {what} since {since}"
         return ""
 
     def _poison_before(self, finding: Finding) -> str:
@@ -228,15 +265,14 @@ class Causes:
         if not commit or not atomicity.covers(commit, one) or stale.producer == fresh.producer:
             return ""
         decided_ms, fresh_ns = evidence.transactions[stale.transaction].time_ms, evidence.monotonic_ns(fresh.time_ms)
-        for fault in self._during(decided_ms - RESUMED_MS, decided_ms):
+        for fault in reversed(self._during(decided_ms - RESUMED_MS, decided_ms)):
             instance = self._instance_of(stale.producer, fault.from_ns)
-            if fault.kind not in ("proc.pause", "net.partition") or instance not in fault.instances:
+            if not (was := SUSPENSIONS.get(fault.outcome or fault.kind)) or instance not in fault.instances:
                 continue
             if self._instance_of(fresh.producer, fault.from_ns) == instance or fresh_ns < fault.from_ns:
                 continue
             overtaken = fresh_ns < min(fault.to_ns, evidence.monotonic_ns(decided_ms))
             if overtaken or commit.instance not in (0, instance):
-                was = "paused" if fault.kind == "proc.pause" else "partitioned from the network"
                 return (
                     f"instance {instance} was {was} at {self.disruptions.moment(fault.from_ns)} and was not fenced: another instance took "
                     f"over the partition, and instance {instance} still committed this input at "
@@ -303,7 +339,9 @@ class Causes:
 
     @cached_property
     def _lost_without_faults(self) -> int:
-        return len({finding.input.id for finding in self._lost if not self._while_in_flight(finding)})
+        return len(
+            {finding.input.id for finding in self._lost if not (self._while_in_flight(finding) or self._of_loss_at_rebalance(finding))}
+        )
 
     @cached_property
     def _missing(self) -> list[int]:

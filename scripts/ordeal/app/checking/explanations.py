@@ -70,11 +70,11 @@ class Explainer:
         what = f"{self._input(finding.input)} has {len(finding.outputs)} outputs: {self._output(first)}, and again {self._output(second)}."
         if len({output.transaction for output in finding.outputs}) == 1 and first.transaction >= 0:
             cause = "the application wrote all of them in one transaction"
+            between = [at for at in self.evidence.rebalances_ms if finding.input.time_ms <= at <= second.time_ms][-1:]
+            notes = [f"A rebalance ended at {self._at(at)}. Discard the buffered records of revoked partitions." for at in between]
             if self.causes.duplicates_need_faults:
-                return Explanation(
-                    what, f"{cause}: after a fault, its consumer delivered it again, or it repeated a write without an abort"
-                )
-            return Explanation(what, cause, regardless_of_faults=True)
+                cause += ": after a fault, its consumer delivered it again, or it repeated a write without an abort"
+            return Explanation(what, cause, notes, regardless_of_faults=not (between or self.causes.duplicates_need_faults))
         cause, notes = self.causes.of_duplicate(finding.input, first, second), []
         if not cause and finding.commit and finding.commit.time_ms <= second.time_ms:
             notes.append(f"Before the second output was written, {self._commit(finding)}.")

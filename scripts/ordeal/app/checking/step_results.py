@@ -1,27 +1,29 @@
 """Attributes findings to the steps that an application was taken through."""
 
 import bisect
+from collections import Counter
 from collections.abc import Mapping
 
-from ordeal.app.checking.causes import SLACK_MS
+from ordeal.app.checking.causes import SLACK_MS, Causes
 from ordeal.app.checking.checks import Finding
-from ordeal.app.checking.disruptions import Disruptions, Row
+from ordeal.app.checking.disruptions import Row
 from ordeal.app.checking.properties import LOST, OF_RECOVERY, Property
-from ordeal.app.recorded.evidence import Evidence, StepRun
+from ordeal.app.recorded.evidence import StepRun
 from ordeal.terminal import count
 
 
 class StepResults:
-    def __init__(self, evidence: Evidence, disruptions: Disruptions):
-        self._evidence, self._disruptions = evidence, disruptions
-        self._begun = [run for run in evidence.steps if run.from_ms]
+    def __init__(self, causes: Causes):
+        self._causes, self._evidence, self._disruptions = causes, causes.evidence, causes.disruptions
+        self._begun = [run for run in self._evidence.steps if run.from_ms]
 
     def step_of(self, of: Property, finding: Finding) -> StepRun | None:
         if of in OF_RECOVERY:
             return next(reversed(self._begun), None)
         in_ns = self._evidence.monotonic_ns
         at_ns = in_ns(finding.to_ms)
-        if of is LOST or finding.to_ms == finding.input.time_ms:  # the input or its commit may precede the fault that affects its output
+        may_precede_fault = not self._causes.commits_follow_writes if of is LOST else finding.to_ms == finding.input.time_ms
+        if may_precede_fault:
             faults = self._disruptions.overlapping(in_ns(finding.input.time_ms), in_ns(finding.to_ms + SLACK_MS))
             at_ns = max(at_ns, min((one.from_ns for one in faults), default=0))
         at = bisect.bisect(self._begun, at_ns, key=lambda run: in_ns(run.from_ms))
@@ -46,7 +48,7 @@ class StepResults:
             "description": runs[0].description,
             "reached": len(reached),
             "violated": any(of in violated for of in found),
-            "outcome": "; ".join(outcomes) or "no anomaly",
+            "outcome": "; ".join([*(outcomes or ["no anomaly"]), *_remarks(runs)]),
             "duration_s": round(max(run.to_ms - run.from_ms for run in runs) / 1000, 1),
         }
 
@@ -54,4 +56,9 @@ class StepResults:
         names, reached = ({run.name for run in self._evidence.steps if not (only and run.missed)} for only in (False, True))
         reasons = dict.fromkeys(run.missed for run in self._evidence.steps if run.name not in reached)
         others = f"; the report lists the others ({'; '.join(reasons)})" if reasons else ""
-        return [f"reached {len(reached)} of {count(len(names), 'step')}{others}"] if names else []
+        remarks = (f"in {count(many, 'step')}, {text}" for text, many in _remarks(self._evidence.steps).items())
+        return [f"reached {len(reached)} of {count(len(names), 'step')}{others}", *remarks] if names else []
+
+
+def _remarks(runs: list[StepRun]) -> Counter[str]:
+    return Counter(text for run in runs for text in run.remarks)

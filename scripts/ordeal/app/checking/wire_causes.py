@@ -12,8 +12,9 @@ def _of_writes(faults: list[Disruption], instance: int) -> list[Disruption]:
     return [one for one in faults if one.outcome and one.message.startswith("Produce ") and instance in (0, *one.instances)]
 
 
-def of_loss(evidence: Evidence, faults: list[Disruption], instance: int) -> str:
-    """`faults` were active between the write of the input and its commit. `instance` is 0 if it is not known."""
+def of_loss(evidence: Evidence, faults: list[Disruption], commit: Committed | None) -> str:
+    """`faults` were active between the write of the input and its commit, or shortly after it."""
+    instance = commit.instance if commit else 0
     if evidence.acks == [0] and faults:
         return "the producer writes with acks=0, so it does not learn that a write has failed"
     done = "treated the input as done" if evidence.checkpoints else "committed the offset"
@@ -22,9 +23,26 @@ def of_loss(evidence: Evidence, faults: list[Disruption], instance: int) -> str:
             return "the producer writes with acks=1, so a leader acknowledged the output and died before it was replicated (use acks=all)"
         if fault.outcome.startswith(FAILED) and _of_writes([fault], instance):
             error = fault.outcome.removeprefix(FAILED)
+            if commit and evidence.monotonic_ns(commit.time_ms + 1) < evidence.fired_ns.get(fault.fault, 0):
+                return f"the application {done} before the output was acknowledged, and a write was then rejected with {error}"
             return f"the broker rejected a write with {error}, and the application {done} anyway (check the result of each write)"
         if fault.outcome == "dropped" and fault.message.endswith("request") and _of_writes([fault], instance):
             return f"the application {done} before the output was acknowledged, and the write never reached the broker"
+    earlier = [one for one in faults if commit and one.from_ns < evidence.monotonic_ns(commit.time_ms)]
+    return _of_only_fault(earlier[0]) if len(earlier) == 1 and earlier[0].instances == (instance,) else ""
+
+
+def _of_only_fault(fault: Disruption) -> str:
+    """No other fault lies between a lost input and its commit by the same instance."""
+    if fault.kind == "net.partition":
+        return "the application committed the offset of an output that a network partition had blocked (check for timeouts and full queues)"
+    api = fault.message.partition(" ")[0] * fault.outcome.startswith(FAILED)
+    if api == "OffsetFetch":
+        return f"{api} {fault.outcome}, and the consumer then started after this input instead of at the committed offset"
+    if api == "Fetch":
+        return f"{api} {fault.outcome}, and the application then skipped this input (an error of a poll must not discard other records)"
+    if "Txn" in api:
+        return f"{api} {fault.outcome}, and the application went on with later inputs (seek to the committed offsets after an abort)"
     return ""
 
 

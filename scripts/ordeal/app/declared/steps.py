@@ -19,12 +19,14 @@ ALWAYS_S = 420  # the most that they may take per stage
 OF_REQUESTS = {
     "kill-before": "the instance is killed before {request} reaches the broker",
     "permanent-error": "{request} fails with {permanent}",
+    "invalid-record": "{request} briefly fails with INVALID_RECORD, and a client that goes on then succeeds",
     "pause-after": "the instance is paused, and loses its partitions, before it gets the response to {request}",
     "lost-response": "{request} is applied, and the connection is reset before the response",
     "retriable-error": "{request} fails with {retriable}",
     "kill-after": "the instance is killed before it gets the response to {request}",
     "delay": "{request} is delayed until the instance has lost its partitions",
     "pause-before": "the instance is paused, and loses its partitions, before {request} reaches the broker",
+    "timeout": "the transaction times out before {request} reaches the broker, so that its producer is fenced",
     "rebalance": "{request} keeps ending with a reset of the connection, while the group rebalances",
     "unavailable": f"{{request}} fails with a retriable error for {OUTAGE_S} s, and an instance that still commits is then killed",
     "kill-during": "the instance is killed while {request} is pending at one broker, and succeeds at the others",
@@ -65,10 +67,12 @@ class Api(NamedTuple):
 _TOPIC, _GROUP, _TRANSACTION = (f"{resource}_AUTHORIZATION_FAILED" for resource in ("TOPIC", "GROUP", "TRANSACTIONAL_ID"))
 LOADING, _NOT_LEADER, _SESSION = "COORDINATOR_LOAD_IN_PROGRESS", "NOT_LEADER_OR_FOLLOWER", "SHARE_SESSION_NOT_FOUND"
 APIS = {
-    "Produce": Api((*OF_WRITES, "unavailable", "too-large", "restart-before", *WITHOUT_TRANSACTIONS), _NOT_LEADER, _TOPIC),
+    "Produce": Api(
+        (*OF_WRITES, "invalid-record", "unavailable", "too-large", "restart-before", *WITHOUT_TRANSACTIONS), _NOT_LEADER, _TOPIC
+    ),
     "OffsetCommit": Api(OF_WRITES, "NOT_COORDINATOR", _GROUP),
     "TxnOffsetCommit": Api(OF_WRITES, "NOT_COORDINATOR", _GROUP),
-    "EndTxn": Api(OF_WRITES, "NOT_COORDINATOR", _TRANSACTION),
+    "EndTxn": Api((*OF_WRITES, "timeout"), "NOT_COORDINATOR", _TRANSACTION),
     "ShareAcknowledge": Api(OF_WRITES, _SESSION, _GROUP),
     "Fetch": Api((*OF_READS, "rebalance"), _NOT_LEADER, _TOPIC),
     "ShareFetch": Api(OF_WRITES, _SESSION, _GROUP),
@@ -87,9 +91,10 @@ APIS = {
 COMMITS = ("OffsetCommit", "TxnOffsetCommit", "EndTxn", "ShareAcknowledge")
 PER_TOPIC = ("kill-before", "permanent-error")  # of Produce
 # A short trial gets the steps that find the most mistakes. The others follow in a random order, so that seeds complement each other.
-FIRST = ("kill-before", "permanent-error", "service-stall", "kill", "kill-during", "pause-after", "lost-response", "sigterm",
-         "sigterm-before", "service-kill", "leader-failover", "retriable-error", "rebalance", "delay", "too-large", "restart-before",
-         "pause", "coordinator-loading", "unavailable", "outage", "scale-out", "coordinator-failover", "kill-after")  # fmt: skip
+FIRST = ("kill-before", "permanent-error", "invalid-record", "service-stall", "kill", "kill-during", "pause-after", "lost-response",
+         "sigterm", "timeout", "sigterm-before", "service-kill", "leader-failover", "retriable-error", "rebalance", "delay", "too-large",
+         "restart-before", "pause", "coordinator-loading", "unavailable", "outage", "scale-out", "coordinator-failover",
+         "kill-after")  # fmt: skip
 
 
 class Step(NamedTuple):
@@ -105,7 +110,7 @@ class Step(NamedTuple):
     @property
     def error(self) -> str:
         api = APIS.get(self.api, Api(()))
-        errors = {"permanent-error": api.permanent, "too-large": "MESSAGE_TOO_LARGE"}
+        errors = {"permanent-error": api.permanent, "invalid-record": "INVALID_RECORD", "too-large": "MESSAGE_TOO_LARGE"}
         return api.retriable if self.failure in ("retriable-error", "unavailable") else errors.get(self.failure, "")
 
     @property
@@ -127,6 +132,8 @@ def of_stage(stage: str, apis: Collection[str], topics: Collection[str]) -> Iter
         step = Step(stage, api, failure)
         if failure in WITHOUT_TRANSACTIONS and "EndTxn" in apis and "OffsetCommit" not in apis:
             continue
+        if failure == "timeout" and "TxnOffsetCommit" not in apis:  # a checkpoint may depend on the commit of its transaction
+            continue
         if api in apis and failure in APIS[api].failures and (step.error or not failure.endswith("-error")):
             is_split = api == "Produce" and failure in PER_TOPIC and len(topics) > 1
             yield from (step._replace(subject=topic) for topic in (sorted(topics) if is_split else [""]))
@@ -140,9 +147,11 @@ def listed(app: App, apis: Mapping[str, Collection[str]], topics: Mapping[str, C
 
     def rank(step: Step) -> tuple[int, float]:
         is_quick = step.failure in ("lost-response", "retriable-error", "rebalance") and not APIS[step.api].trigger
-        if is_quick or (step.api in ("", "Produce", *COMMITS) and step.failure in FIRST):
+        is_of_position = step.failure == "permanent-error" and step.api in ("Fetch", "OffsetFetch")
+        if is_quick or is_of_position or (step.api in ("", "Produce", *COMMITS) and step.failure in FIRST):
             return 0, FIRST.index(step.failure)
-        return 1 if step.failure in ERRORS else 2, random.Random(f"{seed} {step.name}").random()
+        tier = 1 if step.failure == "permanent-error" else 2 if step.failure in ERRORS else 3  # a library handles other errors itself
+        return tier, random.Random(f"{seed} {step.name}").random()
 
     return sorted(found, key=rank)
 

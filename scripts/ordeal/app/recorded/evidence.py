@@ -72,8 +72,9 @@ class StepRun(NamedTuple):
     name: str
     description: str
     missed: str = ""  # why it was not reached
-    from_ms: int = 0
+    from_ms: int = 0  # it stays 0 if nothing was injected
     to_ms: int = 0  # when the application had recovered, or the wait for that ended
+    remarks: Sequence[str] = ()  # how it differed from its description
 
 
 class Absence(NamedTuple):
@@ -122,6 +123,7 @@ class Evidence:
     transactional_ids: dict[str, str] = field(default_factory=dict)  # by producer id
     members: list[int] = field(default_factory=list)  # the instances that were assigned partitions
     session_timeout_ms: int = 0
+    rebalances_ms: list[int] = field(default_factory=list)  # when those of the classic protocol ended, in ascending order
     skewed_from_ms: int = 0  # when a broker's clock was first changed, or 0
     checkpoints: bool = False  # the application resumes from its own state, so `commits` is empty and only the outputs count
     markers_from_ms: int = 0  # later inputs were written after all faults had been healed
@@ -155,6 +157,7 @@ class Evidence:
     acks: list[int] = field(default_factory=list)  # the values in the first Produce requests
     isolation_levels: list[int] = field(default_factory=list)  # those in the first Fetch requests
     stable_offsets: list[bool] = field(default_factory=list)  # the values of RequireStable in the first OffsetFetch requests
+    fired_ns: dict[str, int] = field(default_factory=dict)  # by the id of an app.request, whose begin is recorded a little later
     chain: list[str] = field(default_factory=list)  # the intermediate topics, if every input passes them in this order
     stage_anomalies: list[StageAnomaly] = field(default_factory=list)
 

@@ -97,6 +97,7 @@ class Collector:
             transactional_ids={str(producer): name for producer, name in logs.transactional_ids.items()},
             members=sorted({self.instances.get(host, 0) for one in logs.generations[app.group] for host in one.owners.values()} - {0}),
             session_timeout_ms=max((one.session_timeout_ms for one in logs.generations[app.group]), default=0),
+            rebalances_ms=sorted(one.time_ms for one in logs.generations[app.group]),
         )
 
     def _fed(self) -> list[Input]:

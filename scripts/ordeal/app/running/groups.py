@@ -1,6 +1,6 @@
 """Finds the instances among the members of an application's groups, and expires their sessions and their pending offsets."""
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import NamedTuple
 
 from ordeal import layout
@@ -27,6 +27,13 @@ class Group(NamedTuple):
     protocol: str
     is_stable: bool
     members: list[Member]
+
+
+class Transaction(NamedTuple):
+    id: str
+    coordinator: int
+    began_ms: int
+    timeout_ms: int
 
 
 class Groups:
@@ -76,15 +83,16 @@ class Groups:
                     removed |= not first_error(self._call(self.coordinator(name), api, {"GroupId": name, "MemberId": member.id} | more))
         return removed
 
-    def abort_pending_offsets(self, before_ms: int) -> None:
-        """Aborts the transactions that began before then and have offsets, as their coordinators would after the transaction timeout.
-
-        Others are left alone, because an application with checkpoints may commit them after a restart.
-        """
+    def pending_transactions(self) -> Iterator[Transaction]:
+        """Yields the open transactions that have offsets. An application with checkpoints may commit any other after a restart."""
         for node in self.cluster.nodes:
-            listed = self._call(node, "ListTransactions", {"StateFilters": [ONGOING]}).get("TransactionStates", ())
-            request = {"TransactionalIds": [one["TransactionalId"] for one in listed]}
-            for one in self._call(node, "DescribeTransactions", request).get("TransactionStates", ()):
-                has_offsets = any(topic["Topic"] == "__consumer_offsets" for topic in one["Topics"])
-                if has_offsets and one["TransactionState"] == ONGOING and one["TransactionStartTimeMs"] < before_ms:
-                    self._call(node, "InitProducerId", {key: one[key] for key in ("TransactionalId", "TransactionTimeoutMs")})
+            for listed in self._call(node, "ListTransactions", {"StateFilters": [ONGOING]}).get("TransactionStates", ()):
+                name = listed["TransactionalId"]
+                for one in self._call(node, "DescribeTransactions", {"TransactionalIds": [name]}).get("TransactionStates", ()):
+                    if one["TransactionState"] == ONGOING and any(topic["Topic"] == "__consumer_offsets" for topic in one["Topics"]):
+                        yield Transaction(name, node, one["TransactionStartTimeMs"], one["TransactionTimeoutMs"])
+
+    def abort(self, transaction: Transaction) -> bool:
+        """Aborts it and fences its producer, as the coordinator would after the timeout. Returns whether the coordinator accepted that."""
+        request = {"TransactionalId": transaction.id, "TransactionTimeoutMs": transaction.timeout_ms}
+        return first_error(self._call(transaction.coordinator, "InitProducerId", request)) in (Error.NONE, Error.CONCURRENT_TRANSACTIONS)

@@ -22,10 +22,12 @@ REQUEST_S = 8  # for a request that the instance makes all the time
 # A request is held for less than common request timeouts. After those, KAFKA-17754 lets it end another transaction.
 HELD_S = 6
 PAUSE_MAX_S, BRIEF_S, RUN_AHEAD_S = 10, 1.5, 0.3
-ABANDONED_S = 10  # after which a transaction that a fault has interrupted is no longer expected to finish
+ABANDONED_S = 10  # after the exit of an instance, in which its successor or the coordinator can end its transaction
 GRACE_S = 3  # between SIGTERM and SIGKILL, for an instance whose write cannot succeed
+# With more inputs, later writes of the same keys can overtake a retry, and an error of a read finds records in progress.
+WITH_BURST = (("Produce", "retriable-error"), ("Fetch", "permanent-error"))
 # The outcome of app.request for each failure that is not an error, and whether the broker applies the request first.
-ON_WIRE = {
+REQUEST_OUTCOMES = {
     "kill-before": ("drop", False),
     "kill-after": ("drop", True),
     "kill-during": ("drop", False),
@@ -34,6 +36,7 @@ ON_WIRE = {
     "pause-before": ("hold", False),
     "pause-after": ("hold", True),
     "delay": ("hold", False),
+    "timeout": ("hold", False),
     "lost-response": ("lose_response", True),
     "rebalance": ("lose_response", True),
 }
@@ -48,30 +51,32 @@ class StepFaults:
         self._ids = (f"a{number}" for number in itertools.count(1))
         self.deadline, self.status, self._instance = math.inf, "", 0
         self.down: set[int] = set()  # the instances that have exited by themselves
-        self._aborted_ms = 0
+        self.exited_ms = self._searched_ms = 0  # the latest exit of an instance, and the latest search for its transactions
+        self.has_injected, self.remarks = False, set[str]()  # of the current step
 
     def wait(self, timeout_s: float, ready: Callable[[], object] = lambda: False) -> None:
         self._monitor.wait_for(ready, min(timeout_s, self.deadline - time.monotonic()), "drive", self.status)
 
-    def abort_abandoned(self, interrupted_ms: int) -> None:
-        """Call it repeatedly while waiting for the application."""
-        if wall_ms() > max(interrupted_ms, self._aborted_ms) + 1000 * (ABANDONED_S + self._progress.commit_interval_s):
-            self._groups.abort_pending_offsets(interrupted_ms)
-            self._aborted_ms = wall_ms()
+    def abort_abandoned(self) -> None:
+        """Call it repeatedly while waiting for the application. A transaction that began after the latest exit has a live producer."""
+        if wall_ms() > max(self.exited_ms, self._searched_ms) + 1000 * (ABANDONED_S + self._progress.commit_interval_s):
+            for one in self._groups.pending_transactions():
+                if one.began_ms < self.exited_ms and self._groups.abort(one):
+                    timeout = f"its timeout of {one.timeout_ms / 1000:g} s"
+                    self.remarks.add(f"Ordeal aborted an abandoned transaction, which could have blocked the group until {timeout}")
+            self._searched_ms = wall_ms()
 
     def _await_start(self, ready: Callable[[], bool]) -> None:
-        since_ms = wall_ms()
-
         def is_ready() -> bool:
-            self.abort_abandoned(since_ms)
+            self.abort_abandoned()
             return ready()
 
         self.wait(self._app.start_s, is_ready)
 
     def inject(self, step: Step, instance: int) -> None:
-        self._instance = instance
-        if (step.api, step.failure) == ("Produce", "retriable-error"):
-            with self._feed.burst():  # so that later writes of the same keys can overtake the retry
+        self._instance, self.has_injected, self.remarks = instance, False, set()
+        if (step.api, step.failure) in WITH_BURST:
+            with self._feed.burst():
                 self.wait(RUN_AHEAD_S)
                 self._of_request(step)
         elif step.api:
@@ -97,6 +102,7 @@ class StepFaults:
             self._wire.cancel(name)
         if (reply := self._monitor.wait_while(pending, "drive", self.status, COMMAND_S))["status"] != "begun":
             raise NotReached(obstacle or reply["evidence"])
+        self.has_injected = True
         try:
             yield
         except NotReached:  # any other error ends the trial, and its faults with it
@@ -112,7 +118,7 @@ class StepFaults:
             return self.wait(REQUEST_S + self._progress.commit_interval_s, has_fired)
         if trigger == "restart" or not self._groups.expire(self._instance):
             self._restart("proc.kill")
-        worked = self._work([self._instance])
+        self.has_injected, worked = True, self._work([self._instance])
         self._await_start(lambda: has_fired() or (self._work([self._instance]) > worked and self._recovery.is_complete()))
         self.wait(BRIEF_S, has_fired)
 
@@ -125,7 +131,7 @@ class StepFaults:
 
     def _of_request(self, step: Step) -> None:
         api = steps.APIS[step.api]
-        outcome, reply = ON_WIRE.get(step.failure, (step.error, False))
+        outcome, reply = REQUEST_OUTCOMES.get(step.failure, (step.error, False))
         reply |= step.failure == "delay" and "kill-before" not in api.failures  # a late read must return an old result
         if reply and step.api == "Produce" and self._wire.acks == [0]:
             raise NotReached("with acks=0, there is no response")
@@ -150,6 +156,10 @@ class StepFaults:
                     self._lose_partitions()
                 case "delay":
                     self._lose_partitions()
+                case "invalid-record":
+                    self.wait(RUN_AHEAD_S)
+                case "timeout":
+                    self._time_out()
                 case "rebalance":
                     self._lose_partitions()
                     self.wait(HELD_S, self._recovery.is_complete)
@@ -160,17 +170,24 @@ class StepFaults:
                     if self._work([self._instance], steps.COMMITS) > before:  # it may have stopped waiting for its writes
                         self._stop(of_process)
                 case "permanent-error" if step.api == "OffsetFetch":  # a broker that denies it also denies the heartbeats
-                    self.wait(RUN_AHEAD_S)
+                    self.wait(BRIEF_S)
+                    self._let_run_ahead(until_commit=True)
                     self._groups.expire(self._instance)
 
-    def _stop(self, restarts: contextlib.ExitStack, verb: str = "proc.kill", **params: str) -> None:
+    def _time_out(self) -> None:
+        held = {request.get("TransactionalId") for request in self._wire.intercepted()}
+        if not any(one.id in held and self._groups.abort(one) for one in self._groups.pending_transactions()):
+            raise NotReached("the coordinator aborted no transaction with offsets")
+        self.wait(RUN_AHEAD_S)
+
+    def _stop(self, restarts: contextlib.ExitStack, verb: str = "proc.kill", with_static: bool = False, **params: str) -> None:
         """The instance stays down until `restarts` is closed, unless it has already exited on the failure of its request."""
         try:
             restarts.enter_context(self._active(verb, **params))
         except NotReached:
             if self._instance not in self.down:
                 raise
-        restarts.callback(self._groups.expire, self._instance, with_static=False)
+        restarts.callback(self._groups.expire, self._instance, with_static)
 
     def _kill_stage(self, stage: str, restarts: contextlib.ExitStack) -> None:
         """The instance restarts alone, so that it gets its own partitions back with any assignor."""
@@ -178,8 +195,8 @@ class StepFaults:
         for one in peers:
             restarts.enter_context(self._active("proc.kill", host_of(one)))
         restarts.callback(self._await_work)
-        self._stop(restarts)
-        for one in (self._instance, *peers):
+        self._stop(restarts, with_static=True)
+        for one in peers:
             restarts.callback(self._groups.expire, one)
 
     def _await_work(self) -> None:
@@ -229,8 +246,10 @@ class StepFaults:
         with contextlib.ExitStack() as faults:
             with contextlib.ExitStack() as of_commit:
                 if self._work([self._instance], ("EndTxn",)):
-                    with contextlib.suppress(NotReached):  # a standby commits nothing
+                    try:
                         of_commit.enter_context(self._active(steps.REQUEST, api="EndTxn", outcome="lose_response", timeout=f"{COMMAND_S}s"))
+                    except NotReached:
+                        self.remarks.add("the outage did not begin at a commit, because the instance sent no EndTxn")
                 faults.enter_context(self._active("net.partition"))
             self.wait(steps.OUTAGE_S)
 

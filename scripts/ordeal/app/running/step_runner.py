@@ -23,7 +23,7 @@ WARM_UP = "the rebalances of the warm-up"
 POLL_S, ACTIVE_NS = 0.1, 5 * 10**8
 DURATIONS_S = {"outage": steps.OUTAGE_S, "unavailable": steps.OUTAGE_S, "pause": HELD_S}
 # A kill before the next commit would hide a write that the application has given up, because the input would be read again.
-NEED_COMMITS = ("Produce:permanent-error", "Produce:unavailable", "leader-failover")
+NEED_COMMITS = ("Produce:permanent-error", "invalid-record", "Produce:unavailable", "leader-failover")
 
 
 def doubts_of(runs: list[StepRun], patterns: list[str], has_own_time: bool) -> list[str]:
@@ -53,7 +53,7 @@ class StepRunner:
         self._steps = self._selected(target.spec.seed)
         self._queue = list(self._steps)
         self._runs: list[StepRun] = []
-        self._obstacle, self._began = NO_TIME, time.monotonic()
+        self._obstacle, self._last_injected, self._began = NO_TIME, WARM_UP, time.monotonic()
         self._monitor.observers.append(self)
 
     def _instances(self, stage: str) -> list[int]:
@@ -71,6 +71,8 @@ class StepRunner:
 
     def event(self, event: dict[str, Any]) -> None:
         """An instance restarts after a second. From then on, its members may be those of the new process."""
+        if event.get("event") == "app.exit":
+            self._faults.exited_ms = wall_ms(event["t"])
         if event.get("event") == "app.start":
             self._faults.down.discard(instance_on(event["id"]))
         elif event.get("event") == "app.exit" and not event.get("expected") and instance_on(event["id"]) <= self._app.instances:
@@ -90,7 +92,7 @@ class StepRunner:
         self._queue = [step for step in self._queue if DURATIONS_S.get(step.failure, 0) < left_s]
         if not self._repeats and self._app.steps == [steps.ALL] and time.monotonic() - self._began > steps.TIME_S:
             self._queue = [step for step in self._queue if step.failure in steps.ALWAYS]
-        if not self._queue or not (self._runs or self._await_recovery(WARM_UP, deadline)):
+        if not self._queue or not (self._runs or self._await_recovery(deadline)):
             return False
         step, from_ms, missed = self._queue.pop(0), wall_ms(), ""
         self._faults.status = f"step {len(self._runs) + 1}{f' of {len(self._steps)}' * (not self._repeats)}, {step.name}"
@@ -98,8 +100,11 @@ class StepRunner:
             self._faults.inject(step, self._victim(step))
         except NotReached as reason:
             missed = str(reason) if time.monotonic() < deadline else NO_TIME
-        recovered = self._await_recovery(step.name, deadline)
-        self._runs.append(StepRun(step.name, step.description, missed, from_ms, wall_ms()))
+        if self._faults.has_injected:
+            self._last_injected = step.name
+        recovered = self._await_recovery(deadline)
+        from_ms, to_ms = (from_ms, wall_ms()) if self._faults.has_injected else (0, 0)
+        self._runs.append(StepRun(step.name, step.description, missed, from_ms, to_ms, sorted(self._faults.remarks)))
         return recovered
 
     def _victim(self, step: Step) -> int:
@@ -111,10 +116,9 @@ class StepRunner:
         }
         return self._chance.choice([one for one, at_ns in last.items() if max(last.values()) - at_ns < ACTIVE_NS])
 
-    def _await_recovery(self, cause: str, deadline: float) -> bool:
-        recovery, progress = self._recovery, self._progress
+    def _await_recovery(self, deadline: float) -> bool:
+        recovery, progress, cause = self._recovery, self._progress, self._last_injected
         recovery.begin()
-        healed_ms = wall_ms()
         self._faults.wait(2 * POLL_S)
         progress.mark(progress.commit_interval_s < HELD_S or any(steps.matches(cause, one) for one in NEED_COMMITS))
         while time.monotonic() < deadline:
@@ -123,7 +127,7 @@ class StepRunner:
             if recovery.has_failed(progress.logs, progress.waiting()):
                 self._obstacle = f"{NOT_RECOVERED} {cause}"
                 break
-            self._faults.abort_abandoned(healed_ms)
+            self._faults.abort_abandoned()
             self._faults.wait(POLL_S)
         return False
 

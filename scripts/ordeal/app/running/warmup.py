@@ -68,7 +68,7 @@ class Warmup:
             and (len(self._sample(evidence, now_ms, [])) < inputs.AMOUNTS or any(map(states.is_coalescing, undecided)))
         ):
             return False  # a running value is inferred only from several outputs of one key
-        self._settle_state(states, evidence, [one.time_ms for one in logs.generations[self.app.group]])
+        self._settle_state(states, evidence)
         return True
 
     def _settle_totals(self, logs: Logs, records: list[list[Record]], last: bool) -> bool:
@@ -102,14 +102,14 @@ class Warmup:
                 return False
         return True
 
-    def _settle_state(self, states: States, evidence: Evidence, rebalances_ms: list[int]) -> None:
+    def _settle_state(self, states: States, evidence: Evidence) -> None:
         for state in states.check():
-            if wrong := states.unexplained(state, rebalances_ms):
+            if wrong := states.unexplained(state, evidence.rebalances_ms):
                 found = f"the output at {evidence.outputs[wrong.output].place} has {wrong.found} instead of {wrong.expected}"
                 raise usage(f"{described(state.field)} is not the declared {state.how}: even without faults, {found}", DOCS)
         for number, to in enumerate(self.app.outputs):
             if not to.state and to.match != BY_CONTENT:
-                to.state = states.infer(number, rebalances_ms)
+                to.state = states.infer(number, evidence.rebalances_ms)
                 self.proposed += [f"{described(name)} in {to.topic} is a running {how} per key" for name, how in to.state.items()]
 
     def _settle_match(self, to: Destination, records: list[Record]) -> None:

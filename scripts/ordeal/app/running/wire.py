@@ -102,6 +102,8 @@ class Wire(Injector):
 
     def describe(self, evidence: Evidence) -> None:
         evidence.acks = self.acks
+        fired = {name: [one.first_fired_ns for one in handles.values() if one.fired] for name, handles in self.armed.items()}
+        evidence.fired_ns = {name: min(times) for name, times in fired.items() if times}
         evidence.isolation_levels = sorted({request.get("IsolationLevel", 0) for request in self._sampled("Fetch", self._instances)})
         evidence.stable_offsets = sorted({bool(request.get("RequireStable")) for request in self._sampled("OffsetFetch", self._instances)})
 
@@ -109,6 +111,10 @@ class Wire(Injector):
         """Returns those since the start of the trial, by API."""
         self._proxy.flush()
         return self._proxy.requests.get(host_of(instance), {})
+
+    def intercepted(self) -> list[Values]:
+        """Returns the requests that the active faults have affected."""
+        return [request for handles in self.armed.values() for handle in handles.values() for request in handle.requests]
 
     def cancel(self, fault_id: str) -> None:
         """The fault is missed, unless a request has met it already."""
