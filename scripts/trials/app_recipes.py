@@ -99,10 +99,10 @@ RECIPES = {
 }
 
 
-def main():
-    p = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+def main(recipes, description):
+    p = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
     p.add_argument("directory", type=Path)
-    p.add_argument("names", nargs="*", default=list(RECIPES), metavar="NAME")
+    p.add_argument("names", nargs="*", default=list(recipes), metavar="NAME")
     p.add_argument("--trials", type=int, default=5)
     p.add_argument("--jobs", type=int, default=2, help="concurrent trials")
     arguments = p.parse_args()
@@ -116,7 +116,7 @@ def main():
     def trial(seed, name):
         directory, began = ledger.with_name(f"{name}-{seed}"), time.monotonic()
         directory.mkdir()
-        done, as_expected = RECIPES[name].run(directory, "--seed", str(seed))
+        done, as_expected = recipes[name].run(directory, "--seed", str(seed))
         (directory / "output.log").write_text(told(done))
         row = {"name": name, "seed": seed, "exit": done.returncode, "as_expected": as_expected, "seconds": round(time.monotonic() - began)}
         with ledger.open("a") as file:
@@ -131,4 +131,4 @@ def main():
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(main(RECIPES, __doc__))
