@@ -14,7 +14,7 @@ from ordeal.app.declared.declaration import App, maker
 
 ABORTED_EVERY = 100
 AHEAD_S = 10
-BURST_RATE = 2000
+BURST_RATE, BURST_FACTOR = 2000, 20  # the factor limits the backlog of a slow application
 AHEAD_WITH_POISON_S = 3  # poison records are in the file only after the warm-up
 
 
@@ -50,7 +50,7 @@ class TopicFeed:
     def burst(self) -> Iterator[None]:
         """Writes the inputs that are already in the file at a high rate."""
         self._is_bursting = True
-        self.set_rate(max(self.app.rate, BURST_RATE))
+        self.set_rate(max(self.app.rate, min(BURST_RATE, BURST_FACTOR * self.app.rate)))
         try:
             yield
         finally:
