@@ -220,6 +220,19 @@ def test_a_transaction_before_a_rebalance_is_not_taken_for_a_commit_on_revocatio
     assert "Cause" not in explanation(recording.assess("exactly-once"))
 
 
+@pytest.mark.parametrize(("owner", "is_killed"), [(1, False), (1, True), (2, False)])
+def test_an_instance_that_replaces_its_fenced_producer_is_named(owner, is_killed):
+    recording = Recording(3)
+    recording.assign(1)
+    recording.transaction([0], 1)
+    recording.transaction([1], 2, "abort")
+    if is_killed:
+        recording.fault("proc.kill", "c101", 50)
+    recording.assign(owner)
+    recording.transaction([2], 3, producer=2)
+    assert ("continued with a new producer" in explanation(recording.assess("exactly-once"))) == (owner == 1 and not is_killed)
+
+
 @pytest.mark.parametrize("rebalances", [True, False])
 def test_a_duplicate_within_one_transaction_names_a_rebalance_after_its_input(rebalances):
     recording = Recording(0)

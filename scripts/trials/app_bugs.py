@@ -37,6 +37,7 @@ WHOLE_POLL = (
      "org.springframework.kafka.support.Acknowledgment unused, org.apache.kafka.clients.consumer.Consumer<String, String> consumer) {\n"
      "java.util.stream.StreamSupport.stream(orders.spliterator(), false)"),
     ("::join));", "::join); }});"),
+    ("var template =", "properties.setStopContainerWhenFenced(true);\nvar template ="),
 )  # fmt: skip
 AIOKAFKA_ACKS = ("bootstrap_servers=servers, transactional_id", 'bootstrap_servers=servers, acks="all", transactional_id')
 REJECTED, PENDING, STOPPED = "the broker rejected a write", "lacks RequireStable", "has stopped consuming"

@@ -37,6 +37,7 @@ ACKS = "**Default setting:** `acks=1`."
 NO_FENCING = "**Library:** it has no way to send the group metadata with the offsets (KIP-447), so a zombie is not fenced."
 # By library and violated property: what is responsible, and why.
 CAUSES = {
+    ("spring-kafka", "app-lost-input"): "**Default setting:** without `stopContainerWhenFenced`, it goes on after a fenced transaction.",
     ("aiokafka", "app-lost-input"): ACKS,
     ("aiokafka", "app-doubled-output"): NO_FENCING,
     ("sarama", "app-lost-input"): ACKS,

@@ -110,6 +110,12 @@ class Causes:
         if any(output.producer == commit.producer for output in finding.outputs):
             return "its output was in a transaction that was aborted, and the same producer continued without writing it again"
         stop = self._stop_of(commit.instance, self._while_in_flight(finding))
+        writers = (self._instance_of(output.producer, self.evidence.monotonic_ns(commit.time_ms)) for output in finding.outputs)
+        if commit.instance and commit.instance in writers and not stop:
+            return (
+                f"its output was in a transaction that was aborted, and instance {commit.instance} continued with a new producer "
+                "without writing it again (after a producer is fenced, exit or seek to the committed offsets)"
+            )
         if finding.outputs or commit.producer >= 0 or not stop or not self._ahead or 0 in self.evidence.acks:
             return ""
         others = count(len(self._ahead), "other input")

@@ -34,6 +34,8 @@ public class Listener {
     var properties = new ContainerProperties(System.getenv("ORDEAL_INPUT_TOPIC"));
     boolean local = List.of(arguments).contains("--local-transactions");
     if (!local) properties.setKafkaAwareTransactionManager(new KafkaTransactionManager<>(producers));
+    // By default, the container goes on after a transaction has timed out, and skips its record.
+    properties.setStopContainerWhenFenced(true);
     properties.setMessageListener((MessageListener<String, String>) order -> {
       if (order.value().contains("\"amount\":7}")) throw new IllegalArgumentException("an invalid amount");
       String bill = order.value().toUpperCase(Locale.ROOT);
