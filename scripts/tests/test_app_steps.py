@@ -161,7 +161,8 @@ def test_only_the_last_commit_of_an_undisturbed_owner_is_blamed_on_the_rebalance
     if commits_again:
         recording.commit(3)
     recording.assign(2)
-    assert ("when partitions are revoked" in explanation(recording.assess("at-least-once"))) == (host == "c102" and not commits_again)
+    found = explanation(recording.assess("at-least-once", acks=[-1]))
+    assert ("when partitions are revoked" in found) == (host == "c102" and not commits_again)
 
 
 def test_a_loss_at_a_rebalance_does_not_belong_to_the_next_step():
@@ -217,7 +218,7 @@ def test_a_transaction_before_a_rebalance_is_not_taken_for_a_commit_on_revocatio
     recording.assign(1)
     recording.transaction([0, 2], 3)
     recording.assign(2)
-    assert "Cause" not in explanation(recording.assess("exactly-once"))
+    assert "Cause" not in explanation(recording.assess("exactly-once", acks=[-1]))
 
 
 @pytest.mark.parametrize(("owner", "is_killed"), [(1, False), (1, True), (2, False)])

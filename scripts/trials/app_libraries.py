@@ -35,9 +35,10 @@ LOOPS = {
 ON_KAFKA = ("--kafka-version", "4.4.0", "--app-steps")
 ACKS = "**Default setting:** `acks=1`."
 NO_FENCING = "**Library:** it has no way to send the group metadata with the offsets (KIP-447), so a zombie is not fenced."
-# By library and violated property: what is responsible, and why.
+# By library, and step or violated property: what is responsible, and why.
 CAUSES = {
-    ("spring-kafka", "app-lost-input"): "**Default setting:** without `stopContainerWhenFenced`, it goes on after a fenced transaction.",
+    ("spring-kafka", "Produce:invalid-record"): "**Default setting:** its error handler skips a batch after ten immediate attempts.",
+    ("spring-kafka", "EndTxn:timeout"): "**Default setting:** without `stopContainerWhenFenced`, it goes on after a fenced transaction.",
     ("aiokafka", "app-lost-input"): ACKS,
     ("aiokafka", "app-doubled-output"): NO_FENCING,
     ("sarama", "app-lost-input"): ACKS,
@@ -54,7 +55,7 @@ def failures(loop, directory):
         step = step_of(lines)
         is_confirmed = name in explanations(loop.trial(directory, *ON_KAFKA, step or "Produce:kill-before"))
         cells = (f"`{name}`", f"`{step}`" if step else "none needed", "fails too" if is_confirmed else "did not fail")
-        yield [loop.library, *cells, CAUSES.get((loop.library, name), "Unknown.")]
+        yield [loop.library, *cells, CAUSES.get((loop.library, step)) or CAUSES.get((loop.library, name), "Unknown.")]
 
 
 def tables(directory):

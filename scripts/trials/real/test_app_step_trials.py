@@ -92,6 +92,7 @@ def test_a_commit_after_a_rejected_write_is_found_with_its_step_and_its_cause(tm
     [
         ([("    producer.flush()", "    producer.poll(0)")], "Produce:kill-before", "at-least-once", "before the output"),
         ([(IDEMPOTENT, '{"acks": 1}')], "leader-failover", "at-least-once", "Cause: the producer writes with acks=1"),
+        ([(IDEMPOTENT, '{"acks": 1}'), ("+ 0.1", "+ 0.002")], "leader-failover", "at-least-once", "the producer writes with acks=1"),
         ([(IDEMPOTENT, '{"acks": 0}')], "Produce:retriable-error", "at-least-once", "Cause: the producer writes with acks=0"),
         ([(IDEMPOTENT, "{}")], "Produce:lost-response", "at-most-once", "repeated it without idempotence"),
         ([(IDEMPOTENT, '{"retries": 5}'), IGNORING], "Produce:unavailable", "at-least-once", "a write with NOT_ENOUGH_REPLICAS"),
@@ -107,6 +108,7 @@ def test_a_commit_after_a_rejected_write_is_found_with_its_step_and_its_cause(tm
     ids=[
         "no-flush",
         "acks-1",
+        "acks-1-without-batches",
         "acks-0",
         "no-idempotence",
         "few-retries",

@@ -79,7 +79,7 @@ class Causes:
     def _of_loss_at_rebalance(self, finding: Finding) -> str:
         """Recognizes the last commit of an undisturbed owner before a rebalance. One that always commits early may lose the input later."""
         commit = finding.commit
-        if not (commit and commit.instance) or commit.producer >= 0 or finding.outputs or self._ahead:
+        if not (commit and commit.instance and self.commits_follow_writes) or finding.outputs:
             return ""
         ended_ms = next((at for at in self.evidence.rebalances_ms if 0 <= at - commit.time_ms < RESUMED_MS), 0)
         times = self._commit_times.get(commit.place[:2], [])

@@ -244,14 +244,19 @@ class StepFaults:
     def _outage(self) -> None:
         """An application that times out in a commit must not assume that the transaction was aborted."""
         with contextlib.ExitStack() as faults:
-            with contextlib.ExitStack() as of_commit:
-                if self._work([self._instance], ("EndTxn",)):
-                    try:
-                        of_commit.enter_context(self._active(steps.REQUEST, api="EndTxn", outcome="lose_response", timeout=f"{COMMAND_S}s"))
-                    except NotReached:
-                        self.remarks.add("the outage did not begin at a commit, because the instance sent no EndTxn")
+            with self._at_commit("EndTxn", "lose_response"):
                 faults.enter_context(self._active("net.partition"))
             self.wait(steps.OUTAGE_S)
+
+    def _at_commit(self, api: str, outcome: str) -> contextlib.ExitStack:
+        """Withholds the response to the next commit until the result is closed, if the instance commits with this API."""
+        fault = contextlib.ExitStack()
+        if self._work([self._instance], (api,)):
+            try:
+                fault.enter_context(self._active(steps.REQUEST, api=api, outcome=outcome, reply=True, timeout=f"{COMMAND_S}s"))
+            except NotReached:
+                self.remarks.add(f"the fault did not begin at a commit, because the instance sent no {api}")
+        return fault
 
     def _scale_out(self, stage: str) -> None:
         spares = [one for one in self._processes.started if one > self._app.instances and self._app.stage_of(one) == stage][:1]
@@ -276,8 +281,10 @@ class StepFaults:
             raise NotReached("no other broker can take over")
         with cluster.failing(node), contextlib.ExitStack() as faults:
             if is_of_leader:
-                links = {"from": f"n{node}", "to": f"all - n{node}"}
-                faults.enter_context(self._active("net.partition", links, shape="link"))
+                # The isolation also stops inputs and commits, so only a backlog gives the leader writes to lose.
+                with self._at_commit("OffsetCommit", "hold") if self._wire.acks == [1] else contextlib.nullcontext():
+                    self.wait(RUN_AHEAD_S)
+                    faults.enter_context(self._active("net.partition", {"from": f"n{node}", "to": f"all - n{node}"}, shape="link"))
                 self.wait(2 * RUN_AHEAD_S + self._until_commit_s)
             with self._active("proc.kill", f"n{node}"):
                 faults.close()
