@@ -44,6 +44,7 @@ SKIPPING = (
     try:
         consumer.committed(partitions, 5)
     except KafkaException:
+        time.sleep(0.3)  # so that there are inputs to skip
         for one in partitions:
             one.offset = -1
         consumer.assign(partitions)
