@@ -156,8 +156,8 @@ class StepFaults:
                     self._lose_partitions()
                 case "delay":
                     self._lose_partitions()
-                case "invalid-record":
-                    self.wait(RUN_AHEAD_S)
+                case "invalid-record":  # it outlasts a few immediate retries, and ends before an instance has restarted
+                    self.wait(3 * RUN_AHEAD_S)
                 case "timeout":
                     self._time_out()
                 case "rebalance":
