@@ -1,7 +1,6 @@
 // Tests that idempotent producers that a partition has expired, or that predate it, continue their sequence, while new
 // producers start at 0. This must hold across restarts and recreated topics.
-#include "broker/meta/control.pb.h"
-#include "broker/replica/replica_cluster_test.h"
+#include "broker/replica/producer_ids_test.h"
 
 using namespace ordeal;
 using namespace ordeal::replica;
@@ -19,17 +18,6 @@ ErrorCode send(Cluster& cluster, ProducerId producer, std::int32_t sequence) {
   wire::BatchBuilder builder(options);
   builder.append(cluster.world.env(1).scheduler.wall_ms(), std::nullopt, as_bytes("x"));
   return cluster.append(1, builder.build()).error;
-}
-
-// Allocates a producer id as a broker would.
-ProducerId next_producer(Cluster& cluster) {
-  meta::ControllerRequest request;
-  auto& body = *request.mutable_allocate_producer_ids();
-  body.set_broker_id(1);
-  body.set_broker_epoch(cluster.controller.image()->broker(1)->epoch);
-  const auto response = cluster.controller.handle(request, cluster.world.now());
-  REQUIRE(response.allocate_producer_ids().error_code() == 0);
-  return response.allocate_producer_ids().first_producer_id();
 }
 
 }  // namespace

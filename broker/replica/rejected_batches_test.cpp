@@ -1,6 +1,5 @@
 // Tests that a producer's second batch does not overtake its rejected first one, whatever the state of the replica was.
-#include "broker/meta/control.pb.h"
-#include "broker/replica/replica_cluster_test.h"
+#include "broker/replica/producer_ids_test.h"
 
 namespace ordeal::replica::testing {
 namespace {
@@ -12,13 +11,7 @@ class EarlyProducer {
  public:
   EarlyProducer() {
     cluster.start_all();
-    meta::ControllerRequest request;
-    auto& body = *request.mutable_allocate_producer_ids();
-    body.set_broker_id(1);
-    body.set_broker_epoch(cluster.controller.image()->broker(1)->epoch);
-    const auto response = cluster.controller.handle(request, cluster.world.now());
-    REQUIRE(response.allocate_producer_ids().error_code() == 0);
-    id = response.allocate_producer_ids().first_producer_id();
+    id = next_producer(cluster);
   }
 
   ErrorCode send(NodeId node, std::int32_t sequence, ProducerEpoch epoch = 0) {
