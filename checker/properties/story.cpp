@@ -147,6 +147,7 @@ bool StoryTeller::tell(const Finding& finding, Standing status, const std::strin
     sort_stably(out.operations,
                 [](const Operation& op) -> std::uint64_t { return op.marker.empty() ? op.time_ns : UINT64_MAX; });
   }
+  out.staged_by = staged_by(index, journal, about);
   Story story(*this, finding, everything, out);
   finding.prop->explain(story, finding);
   story.surroundings();

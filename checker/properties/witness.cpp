@@ -143,6 +143,19 @@ std::vector<Operation> with_markers(const Index& index, const std::vector<Record
   return operations;
 }
 
+std::set<std::string> staged_by(const Index& index, const Journal& journal, const std::vector<RecordRef>& records) {
+  std::set<std::string> ids;
+  for (const RecordRef& ref : records) {
+    const Record& commit = index.record(ref);
+    if (commit.function != Function::offset_commit || commit.txn() == history::kNoTxn) continue;
+    for (const Session& session : journal.sessions)
+      if (const RecordRef& init = session.init_invoke;
+          !session.transactional_id.empty() && init.file == ref.file && index.record(init).process == commit.process)
+        ids.insert(session.transactional_id);
+  }
+  return ids;
+}
+
 Operation operation_at(const Index& index, const RecordRef& ref) {
   const Record& r = index.record(ref);
   const history::FileView& file = index.history->files[ref.file];

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 
 #include "checker/evidence/journal.h"
 
@@ -29,6 +30,10 @@ Operation operation_at(const Index& index, const RecordRef& ref);
 // The operations about a finding of transactions, groups or pipelines: those of `about`, with what their batches say,
 // and the markers behind them.
 std::vector<Operation> with_markers(const Index& index, const std::vector<RecordRef>& about, const Finding& finding);
+
+// The transactional ids that staged the offset commits among these records.
+std::set<std::string> staged_by(const Index& index, const Journal& journal, const std::vector<RecordRef>& records);
+
 inline bool is_fencing(std::string_view error) {
   return error.starts_with("ILLEGAL_GENERATION") || error.starts_with("UNKNOWN_MEMBER_ID") ||
          error.starts_with("FENCED_INSTANCE_ID");

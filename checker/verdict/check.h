@@ -9,6 +9,7 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <span>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -140,6 +141,7 @@ struct Violation {
   std::string title;
   std::vector<std::string> story;
   std::vector<Operation> operations;
+  std::set<std::string> staged_by;  // the transactional ids that staged the offset commits which it concerns
   std::vector<LogRecord> records;
   std::vector<std::string> faults;    // ids active between from_ns and to_ns
   std::vector<nlohmann::json> trace;  // raw events around it

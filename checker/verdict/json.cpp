@@ -116,9 +116,11 @@ Json violation(const Violation& in) {
                        {"value", value_of(record.value)},
                        {"leader_epoch", number_or_null(record.leader_epoch)},
                        {"where", record.where}});
-  return {{"property", in.property},  {"status", text(in.status)}, {"title", in.title},   {"story", in.story},
-          {"operations", operations}, {"records", records},        {"faults", in.faults}, {"trace", in.trace},
-          {"from_ns", in.from_ns},    {"to_ns", in.to_ns}};
+  Json out = {{"property", in.property},  {"status", text(in.status)}, {"title", in.title},   {"story", in.story},
+              {"operations", operations}, {"records", records},        {"faults", in.faults}, {"trace", in.trace},
+              {"from_ns", in.from_ns},    {"to_ns", in.to_ns}};
+  if (!in.staged_by.empty()) out["staged_by"] = in.staged_by;
+  return out;
 }
 
 void add_allowances(const Verdict& verdict, Json& out) {

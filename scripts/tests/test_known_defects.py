@@ -127,6 +127,25 @@ def test_a_skipped_marker_explains_only_its_transactional_id_and_partitions(tmp_
 
 
 @pytest.mark.parametrize(
+    ("violated", "staged_by", "partition", "expected"),
+    [
+        ("nonmonotonic-poll", ["e.1.a"], "__consumer_offsets-8", "accepted"),
+        ("poll-skip", ["e.1.a"], "__consumer_offsets-8", "accepted"),
+        ("committed-offset-regression", ["e.1.a"], "__consumer_offsets-8", "accepted"),
+        ("commit-without-output", ["e.1.a"], "__consumer_offsets-8", "accepted"),
+        ("nonmonotonic-poll", ["e.1.b"], "__consumer_offsets-8", "new"),
+        ("nonmonotonic-poll", [], "__consumer_offsets-8", "new"),  # the commit was in no transaction
+        ("nonmonotonic-poll", ["e.1.a"], "t-9", "new"),
+        ("lost-commit", ["e.1.a"], "__consumer_offsets-8", "new"),
+    ],
+)
+def test_a_skipped_marker_of_offsets_explains_only_the_offsets_that_its_transactional_id_staged(
+    tmp_path, violated, staged_by, partition, expected
+):
+    assert outcome(tmp_path, violation(violated, staged_by=staged_by), [SKIPPED_MARKER.replace("t-9", partition)]) == expected
+
+
+@pytest.mark.parametrize(
     ("lines", "circumstance", "explained"),
     [
         ([SKIPPED_EPOCH.format(2, 1)], "", [7, 8, 9]),

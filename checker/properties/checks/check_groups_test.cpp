@@ -270,6 +270,28 @@ TEST_CASE("positions after a rebalance: at what is committed, no further back an
   expect_only(begins_at(6), {"poll-skip"});
 }
 
+TEST_CASE("a violation names the transactional id that staged the lost offset, and none for a plain commit") {
+  Context context = eos();
+  context.settings.subscribe = true;
+  const auto staged_by = [&](bool is_staged, std::string_view property) {
+    TxnScript s = filled();
+    s.commit(2, member("a", 1)).init(3, "idle").init(1, "worker");
+    if (is_staged)
+      s.begin(0).commit(4, member("a", 1), 1, 0).finish(0);
+    else
+      s.commit(4, member("a", 1), 1);
+    s.gain(member("b", 2), 2).poll({{2, 2}}, 0, 2).committed_in_the_end(2);
+    const Verdict verdict = judged(s, context);
+    const auto found = std::ranges::find(verdict.violations, property, &Violation::property);
+    REQUIRE(found != verdict.violations.end());
+    return found->staged_by;
+  };
+  for (const std::string_view property : {"nonmonotonic-poll", "committed-offset-regression"}) {
+    CHECK(staged_by(true, property) == std::set<std::string>{"worker"});
+    CHECK(staged_by(false, property).empty());
+  }
+}
+
 TEST_CASE("positions after a rebalance: a skip is unknown below a log start offset that a restart has lowered again") {
   Context context = eos();
   context.settings.subscribe = true;

@@ -42,6 +42,7 @@ class Finding:
     offsets: dict[str, list[int]] = field(default_factory=dict)  # by affected partition; the list is empty if no offset is known
     responders: list[int] = field(default_factory=list)  # the brokers that have accepted writes or fetches of that partition
     producer_ids: list[int] = field(default_factory=list)  # of the affected records
+    staged_by: list[str] = field(default_factory=list)  # the transactional ids of the affected offset commits
     prefix: str = ""  # of the topics, groups and transactional ids that were in use
     steps: list[str] = field(default_factory=list)
     step_times: list[int] = field(default_factory=list)
@@ -55,7 +56,7 @@ class Finding:
         given = {one.name: row[one.name] for one in dataclasses.fields(cls) if one.name in row}
         found = cls(**given | ({} if "circumstance" in row else {"recorded_defect": row["defect"]}))
         typed = (
-            (str, [found.circumstance, found.prefix, found.recorded_defect, *found.steps]),
+            (str, [found.circumstance, found.prefix, found.recorded_defect, *found.staged_by, *found.steps]),
             (int, [*found.responders, *found.producer_ids, *found.step_times, *dict.values(found.log_sizes)]),
             (int, [*itertools.chain(*dict.values(found.offsets))]),
             ((int, float), [found.unix_s]),

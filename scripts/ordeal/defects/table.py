@@ -11,6 +11,7 @@ OLDEST = "0.11.0.0"
 Evidence = Callable[[Finding, KafkaLogs], bool]
 OF_MARKERS = ("hanging-transaction", "fused-transactions", "aborted-transaction-read", "lost-commit", "torn-transaction")
 OF_PIPELINE = ("input-skipped", "input-processed-twice", "output-without-commit", "commit-without-output")
+OF_POSITIONS = ("committed-offset-regression", "nonmonotonic-poll", "poll-skip")
 OF_LOST_COMMITS = ("lost-write", "vanished-read", "inconsistent-offsets", "incomplete-isr", "committed-truncation", "end-offset-regression")
 
 
@@ -39,11 +40,14 @@ def _observed(*circumstances: Circumstance) -> Evidence:
 
 
 def _lacks_marker(finding: Finding, logs: KafkaLogs) -> bool:
-    own = set(map(logs.transactional_ids.get, finding.producer_ids))
+    """Without their marker, staged offsets share the outcome of the producer's next transaction, as records do."""
+    own = {*map(logs.transactional_ids.get, finding.producer_ids), *finding.staged_by}
     for skipped in logs.before(finding, SkippedMarker):
         name, is_there = skipped.transactional_id, skipped.partition in finding.offsets
         is_own = name in own or bool(finding.prefix and name.startswith(finding.prefix))
-        if (is_own and (is_there or not finding.offsets)) or (is_there and finding.property == "hanging-transaction"):
+        affects_offsets = skipped.partition.startswith("__consumer_offsets/") and finding.property in (*OF_PIPELINE, *OF_POSITIONS)
+        affects_records = finding.property not in OF_POSITIONS and (is_there or not finding.offsets)
+        if (is_own and (affects_offsets or affects_records)) or (is_there and finding.property == "hanging-transaction"):
             return True
     return False
 
@@ -100,9 +104,10 @@ _DEFECTS = (
         "KAFKA-20734",
         "a partition that has no leader when a transaction ends gets no marker",
         "4.3.0", "", ("exactly-once",),
-        (*OF_MARKERS, *OF_PIPELINE, "stalled", "wrong-table", "zombie-write", "wrong-response"),
+        (*OF_MARKERS, *OF_PIPELINE, *OF_POSITIONS, "stalled", "wrong-table", "zombie-write", "wrong-response"),
         _lacks_marker,
         "a coordinator has logged that it skipped a marker, for that partition and for a transactional id of the violation; "
+        "for committed offsets, the partition is one of `__consumer_offsets`; "
         "a probe's violation names no partition, and a hanging transaction needs no id",
     ),
     Defect(

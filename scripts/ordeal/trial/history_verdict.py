@@ -53,5 +53,6 @@ def _finding(violation: Row, times: tuple[int, int]) -> Finding:
         circumstance=Circumstance.RECORD_REPLACED if violation["property"] in OF_ONE_OFFSET else Circumstance.NONE,
         offsets=dict(offsets),
         producer_ids=sorted({one["producer"]["id"] for one in violation["operations"] if "producer" in one}),
+        staged_by=violation.get("staged_by", []),
         steps=violation["story"],
     )
