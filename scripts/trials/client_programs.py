@@ -27,6 +27,7 @@ class Program:
     arguments: str = ""
     guarantee: str = AT_LEAST_ONCE
     changes: tuple[tuple[str, str], ...] = ()  # replacements in the source
+    options: tuple[str, ...] = ()  # of its trials
 
     @property
     def name(self):
@@ -67,7 +68,7 @@ class Program:
         if not (runs / "latest" / "verdict.json").exists():
             runs.mkdir(parents=True, exist_ok=True)
             arguments = ("--app", self.command(), "--promise", self.guarantee, "--seed", str(time.time_ns() // 10**6), *options)
-            done = ordeal(runs, "run", *arguments, timeout_s=1200)
+            done = ordeal(runs, "run", *arguments, *self.options, timeout_s=1200)
             (runs / "output.log").write_text(told(done))
             if done.returncode not in (0, 1, 2):
                 return {"verdict": f"exit code {done.returncode}", "violations": [], "app_steps": []}
