@@ -219,12 +219,12 @@ def test_undeclared_settings_are_inferred():
     assert len(warmup.proposed) == 2
 
 
-def test_a_filter_is_watched_to_the_end_and_varying_numbers_must_be_declared():
-    recording, warmup = warmup_recording(lambda serial: serial % 2)
+def test_numbers_of_outputs_that_no_content_decides_are_watched_to_the_end_or_must_be_declared():
+    recording, warmup = warmup_recording(lambda serial: serial % 3 % 2)
     assert not warmup.poll(recording.logs, 10**9, False)
     assert warmup.poll(recording.logs, 10**9, True) and recording.app.outputs[0].expect == "(0, 1)"
-    recording, warmup = warmup_recording(lambda serial: 1 + serial % 2)
-    with pytest.raises(OrdealError, match="500 inputs have 1, 500 inputs have 2"):
+    recording, warmup = warmup_recording(lambda serial: 1 + serial % 3 % 2)
+    with pytest.raises(OrdealError, match="666 inputs have 1, 334 inputs have 2"):
         warmup.poll(recording.logs, 10**9, True)
 
 

@@ -1,7 +1,7 @@
 """The choice of an application's steps, and the causes and stages that their evidence shows."""
 
 import pytest
-from app_recording import Recording, explanation, violated
+from app_recording import ID, Recording, explanation, violated
 from test_app import spec_of
 
 from ordeal.app.declared import steps
@@ -144,7 +144,8 @@ def test_a_write_that_fails_after_the_commit_does_not_explain_the_loss():
     recording = losing("proc.kill", "n1")
     recording.now += 1000
     recording.fault("app.request", "c101", 50, "Produce failed with NOT_LEADER_OR_FOLLOWER")
-    assert "Cause: the producer writes with acks=1" in explanation(recording.assess("at-least-once", acks=[1]))
+    found = recording.assess("at-least-once", acks=[1], steps=[StepRun("leader-failover", "", "", 1000, recording.now)])
+    assert "Cause: the producer writes with acks=1" in explanation(found)
 
 
 @pytest.mark.parametrize(("after_commit_ms", "cause"), [(-5, "committed the offset anyway"), (5, "a write was then rejected")])
@@ -153,7 +154,7 @@ def test_a_rejection_counts_as_ignored_only_if_it_preceded_the_commit(after_comm
     fired_ns = {"app.request": (recording.now + after_commit_ms) * 10**6}
     recording.now += 20
     recording.fault("app.request", "c101", 50, "Produce failed with X")
-    assert cause in explanation(recording.assess("at-least-once", fired_ns=fired_ns))
+    assert cause in explanation(recording.assess("at-least-once", fired_ns=fired_ns, hit_inputs={"app.request": [ID(1)]}))
 
 
 @pytest.mark.parametrize(("host", "commits_again"), [("c102", False), ("c102", True), ("c101", False), ("n1", False)])
@@ -255,7 +256,7 @@ def test_a_loss_is_blamed_on_surviving_state_only_if_the_next_incarnation_commit
     actions = [lambda: recording.fault("proc.kill", "c101", 50), lambda: recording.commit(3)]
     for action in actions[:: 1 if is_restarted else -1]:
         action()
-    found = explanation(recording.assess("at-least-once"))
+    found = explanation(recording.assess("at-least-once", hit_inputs={"app.request": [ID(1)]}))
     assert ("outlives a crash" in found, "before the output was acknowledged" in found) == (is_restarted, not is_restarted)
 
 

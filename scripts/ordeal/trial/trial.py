@@ -6,15 +6,19 @@ harness gives the result HARNESS or UNKNOWN with a reason, never a pass.
 """
 
 import contextlib
+import io
 import json
 import os
 import shlex
 import time
+from dataclasses import replace
 from typing import Any
 
 from ordeal import layout, paths, runs, targets
+from ordeal.app.recorded import stored
 from ordeal.app.recorded.baseline import Baseline
-from ordeal.app.running import app_baseline
+from ordeal.app.recorded.evidence import Repetition
+from ordeal.app.running import app_baseline, repetition
 from ordeal.app.running.app_phases import AppPhases
 from ordeal.config import clients, librdkafka
 from ordeal.config.spec import Spec
@@ -86,6 +90,20 @@ class Trial:
         trial.target.tidy(trial.folder)
         assert isinstance(trial.app, app_baseline.BaselinePhases)
         return trial.app.result
+
+    def _repeat_alone(self, step: str) -> None:
+        """Adds the result of a second trial, which has only this step, to the evidence."""
+        self.terminal.phase("repeat", f"running only the step {step} on a new cluster")
+        try:
+            trial = Trial(repetition.spec_for(self.spec, self.folder, step), Terminal(io.StringIO()))
+            trial._record()
+            verdict.judge(trial.folder)
+            verdict.draw(trial.folder, self.terminal)
+            trial.target.tidy(trial.folder)
+            result = repetition.result(step, verdict.load(trial.folder))
+        except OrdealError as error:
+            result = Repetition(step, [], error.message)
+        stored.write(replace(stored.read(self.folder), repetition=result), self.folder)
 
     def _record(self) -> None:
         self._headline()
@@ -391,11 +409,14 @@ class Trial:
         self.target.finish(self.folder)
         document.write(self)
 
-    def _check(self) -> int:
+    def _check(self, may_repeat: bool = True) -> int:
         self.terminal.live("check", "reading the history")
         code = verdict.judge(self.folder)
         verdict.draw(self.folder, self.terminal)
         found = verdict.load(self.folder)
+        if may_repeat and (step := repetition.suspected_step(self.spec, found)):
+            self._repeat_alone(step)
+            return self._check(may_repeat=False)
         self.terminal.phase("check", verdict.checked_line(found))
         if outages := availability.longest(verdict.availability_of(self.folder)):
             self.terminal.phase("outage", " · ".join(outages))

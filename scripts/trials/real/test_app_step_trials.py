@@ -85,6 +85,17 @@ def test_a_commit_after_a_rejected_write_is_found_with_its_step_and_its_cause(tm
     duplicating, losing = verdict(tmp_path)["app_steps"]
     assert losing["violated"] and not duplicating["violated"] and "duplicated" in duplicating["outcome"]
     assert losing["description"] in (tmp_path / "latest" / "report.html").read_text()
+    assert not (tmp_path / "latest" / "app" / "repeated").exists()
+
+
+@pytest.mark.long
+def test_a_suspected_cause_is_confirmed_by_its_step_alone_and_survives_another_check(tmp_path):
+    command = apps.changed(tmp_path, "loop.py", *SKIPPING)
+    output = run(tmp_path, 1, command=command, steps=["Produce:lost-response", "OffsetFetch:permanent-error"])
+    assert "this step led to the same violation" in output and "instead of at the committed offset" in output
+    repeated = json.loads((tmp_path / "latest" / "app" / "repeated" / "verdict.json").read_text())
+    assert [step["name"] for step in repeated["app_steps"]] == ["OffsetFetch:permanent-error"]
+    assert ordeal(tmp_path, "check", "latest").returncode == 1 and verdict(tmp_path)["violations"][0]["confirmed"]
 
 
 @pytest.mark.long

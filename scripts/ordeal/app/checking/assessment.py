@@ -25,6 +25,7 @@ from ordeal.app.checking.properties import (
     Property,
 )
 from ordeal.app.checking.step_results import StepResults
+from ordeal.app.checking.wire_causes import Suspected
 from ordeal.app.declared import guarantees
 from ordeal.app.declared.declaration import PROMISES, SINK
 from ordeal.app.logs import VISIBLE
@@ -171,6 +172,7 @@ class Assessment:
             notes += [f"exactly-once was not checked: {doubt}" for doubt in self._doubts_of_exactly_once()[:1]]
         elif self.is_order_refuted and evidence.ordered:
             notes.append("outputs were out of key order even before the first fault, so order is not required (add --promise ordered)")
+        notes += coverage.notes_on_order(evidence) if self._is_required(REORDERED) else []
         if evidence.values or not (evidence.states or evidence.by_content):
             notes.append(coverage.note_on_values(evidence))
         if self.disruptions.exits:
@@ -229,7 +231,7 @@ class Assessment:
             groups[-1].append(finding)
         explained = [(group, *self._explain(result.of, group)) for group in groups]
         # An episode helps more if its cause is known, or if one step repeats it.
-        explained.sort(key=lambda episode: (not episode[2].cause, not self.steps.step_of(result.of, episode[1])))
+        explained.sort(key=lambda episode: (episode[2].uncertainty, not self.steps.step_of(result.of, episode[1])))
         return [
             self._episode(replace(result, findings=group), result in self.violated, finding, explanation)
             for group, finding, explanation in explained[:EPISODES_MAX]
@@ -246,7 +248,7 @@ class Assessment:
         if of is LOST:  # a failed write explains only the records that were in it
             hit = set(itertools.chain(*self.evidence.hit_inputs.values()))
             ends += [one for one in group if one.input.id in hit][:1]
-        return min(((finding, of.explain(self.explainer, finding)) for finding in ends), key=lambda pair: not pair[1].cause)
+        return min(((finding, of.explain(self.explainer, finding)) for finding in ends), key=lambda pair: pair[1].uncertainty)
 
     def _episode(self, part: Result, violated: bool, first: Finding, explanation: Explanation) -> Row:
         from_ns, to_ns = self.evidence.monotonic_ns(first.from_ms), self.evidence.monotonic_ns(max(first.from_ms, first.to_ms))
@@ -261,13 +263,18 @@ class Assessment:
         around = [] if first.absence else around  # it is not known when the instance left
         if step:
             around.insert(0, f"Step {step.name}: {step.description}.")
-            again = [f"To repeat only this step, add --app-steps {step.name}"]
-        cause = [f"Cause: {explanation.cause}."] if explanation.cause else []
+            again = self.steps.advice(part.of, step)
+        is_confirmed = with_faults and self.steps.is_confirmed(part.of, step)
+        is_fact = is_confirmed or not isinstance(explanation.cause, Suspected)
+        cause = [f"Cause: {explanation.cause}."] if explanation.cause and is_fact else []
         return {
             "property": part.of.name,
             "status": "violated" if violated else "allowed",
             "title": f"{part.description}, starting at {self.disruptions.moment(self.evidence.monotonic_ns(part.findings[0].from_ms))}",
             "story": [explanation.what[:1].upper() + explanation.what[1:], *around, *cause, *explanation.notes, *again],
+            "step": step.name if step else None,
+            "confirmed": is_confirmed,
+            "cause": explanation.cause if cause else None,
             "inputs": [finding.input.id for finding in part.findings[:100] if not finding.absence],
             "operations": [],
             "records": [],

@@ -124,7 +124,7 @@ class Causes:
     def of_duplicate(self, one: Input, first: Output, second: Output) -> str:
         if not self.evidence.comparable(first.time_ms, second.time_ms):
             return ""
-        if cause := wire_causes.of_duplicate(self._during(first.time_ms, second.time_ms), first):
+        if cause := wire_causes.of_duplicate(self.evidence, self._during(first.time_ms, second.time_ms), one, first):
             return cause
         if self.evidence.checkpoints:
             stop = self._stop_of(0, self._during(first.time_ms, second.time_ms))
@@ -255,7 +255,8 @@ class Causes:
         early, late = finding.outputs
         if early.producer >= 0 and (early.producer, early.epoch) == (late.producer, late.epoch):
             return "one idempotent producer wrote both, so the application sent them in this order"
-        return "" if self.reordered_before_faults else wire_causes.of_reordering(self._during(finding.other.time_ms, late.time_ms), early)
+        faults = [] if self.reordered_before_faults else self._during(finding.other.time_ms, late.time_ms)
+        return wire_causes.of_reordering(self.evidence, faults, finding.other, early)
 
     def _pending_offset(self, one: Input, stale: Output, fresh: Output) -> str:
         """Recognizes `fresh` as the output of a new owner that began while the earlier owner's transaction had offsets, but no outcome."""

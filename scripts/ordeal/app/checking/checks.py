@@ -4,7 +4,7 @@ import bisect
 import itertools
 import sys
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 
 from ordeal.app.declared.declaration import SINK
@@ -79,24 +79,23 @@ def lost(evidence: Evidence) -> Iterator[Finding]:
             yield Finding(one, (commit or one).time_ms, (commit or one).time_ms, to, aborted[to, one.id], commit, stage=stage)
 
 
+def _of_fields(evidence: Evidence, fields: list[StateCheck], counts: Callable[[StateCheck, WrongValue], bool]) -> Iterator[Finding]:
+    by_id = {one.id: one for one in evidence.inputs} if fields else {}
+    for field in fields:
+        for wrong in field.wrong:
+            output = evidence.outputs[wrong.output]
+            if counts(field, wrong) and output.ids and (one := by_id.get(output.ids[0])):
+                when = one.time_ms if field.destination in evidence.totals else written_at(output, one)
+                yield Finding(one, when, written_at(output, one), field.destination, [output], state=(field, wrong))
+
+
 def wrong_state(evidence: Evidence, sign: int) -> Iterator[Finding]:
     """Yields the running values that are too low (-1), too high (1), or wrong in another way (0)."""
-    by_id = {one.id: one for one in evidence.inputs} if evidence.states else {}
-    for state in evidence.states:
-        for wrong in state.wrong:
-            output = evidence.outputs[wrong.output]
-            if (wrong.excess > 0) - (wrong.excess < 0) == sign and output.ids and (one := by_id.get(output.ids[0])):
-                when = one.time_ms if state.destination in evidence.totals else written_at(output, one)
-                yield Finding(one, when, written_at(output, one), state.destination, [output], state=(state, wrong))
+    return _of_fields(evidence, evidence.states, lambda _, wrong: (wrong.excess > 0) - (wrong.excess < 0) == sign)
 
 
 def wrong_values(evidence: Evidence) -> Iterator[Finding]:
-    by_id = {one.id: one for one in evidence.inputs} if evidence.values else {}
-    for field in evidence.values:
-        for wrong in (one for one in field.wrong if values.is_contradiction(field, one)):
-            output = evidence.outputs[wrong.output]
-            if output.ids and (one := by_id.get(output.ids[0])):
-                yield Finding(one, written_at(output, one), written_at(output, one), field.destination, [output], state=(field, wrong))
+    return _of_fields(evidence, evidence.values, values.is_contradiction)
 
 
 def _too_many(evidence: Evidence, in_sink: bool) -> Iterator[Finding]:
@@ -162,8 +161,8 @@ def _writer(evidence: Evidence, one: Input, output: Output) -> tuple[int, int] |
     return (output.producer, output.epoch) if output.producer >= 0 else evidence.passing(one)
 
 
-def _streams(evidence: Evidence) -> tuple[list[list[tuple[Input, Output]]], bool]:
-    """Groups the outputs by the keys of input and output. Returns the groups that lie in one partition, and whether there are others.
+def _streams(evidence: Evidence) -> tuple[list[list[tuple[Input, Output]]], int]:
+    """Groups the outputs by the keys of input and output. Returns the groups that lie in one partition, and the number of others.
 
     Across partitions, a repetition can land before the only copy of an earlier input. If any output without a key has gone to
     another partition, the producer chooses partitions freely, so those that stayed together did so by chance.
@@ -171,14 +170,15 @@ def _streams(evidence: Evidence) -> tuple[list[list[tuple[Input, Output]]], bool
     streams: dict[tuple[object, ...], list[tuple[Input, Output]]] = defaultdict(list)
     for one in evidence.visible_inputs:
         for output in _in_topics(evidence, one) if one.key is not None and len(one.places) == 1 else ():
-            if len(output.ids or ()) == 1 and output.place.topic == evidence.destinations[output.destination]:
+            if len(output.ids or ()) == 1 and not evidence.is_dead_letter(output):
                 streams[output.destination, output.key, one.key, *one.places[0][:2]].append((one, output))
     spread = {name for name, stream in streams.items() if len({output.place.partition for _, output in stream}) > 1}
     keyless = {name[:2] for name in spread if not name[1]}
-    return [stream for name, stream in streams.items() if name not in spread and name[:2] not in keyless], bool(spread)
+    ordered = [stream for name, stream in streams.items() if name not in spread and name[:2] not in keyless]
+    return ordered, len(streams) - len(ordered)
 
 
-def spreads_keys(evidence: Evidence) -> bool:
+def spread_keys(evidence: Evidence) -> int:
     return _streams(evidence)[1]
 
 

@@ -35,9 +35,14 @@ def no_order(evidence: Evidence) -> str:
         return no_topic(evidence)
     if evidence.by_content:
         return "the outputs name no input"
-    if checks.spreads_keys(evidence):
+    if checks.spread_keys(evidence):
         return "the outputs of one key are spread over partitions, which have no common order"
     return "no two inputs with the same key have separate outputs with one key"
+
+
+def notes_on_order(evidence: Evidence) -> list[str]:
+    spread = 0 if no_order(evidence) else checks.spread_keys(evidence)
+    return [f"the order of {count(spread, 'key')} was not checked, because their outputs are spread over partitions"] * bool(spread)
 
 
 def no_offsets(evidence: Evidence) -> str:
@@ -164,7 +169,7 @@ def doubts_of_diversion(evidence: Evidence) -> list[str]:
 
 
 def has_dead_letters(evidence: Evidence) -> bool:
-    return bool(evidence.calm) and any(output.place.topic != evidence.destinations[output.destination] for output in evidence.outputs)
+    return bool(evidence.calm) and any(map(evidence.is_dead_letter, evidence.outputs))
 
 
 def doubts_of_naming(evidence: Evidence) -> list[str]:

@@ -9,6 +9,7 @@ from typing import NamedTuple
 from ordeal.app.checking.causes import Causes
 from ordeal.app.checking.checks import Finding
 from ordeal.app.checking.disruptions import Disruptions
+from ordeal.app.checking.wire_causes import Suspected
 from ordeal.app.declared.aggregates import BUILT_IN, described
 from ordeal.app.recorded import baseline
 from ordeal.app.recorded.evidence import Evidence, Input, Output, Stall
@@ -24,6 +25,10 @@ class Explanation(NamedTuple):
     cause: str = ""  # empty unless the evidence shows it
     notes: Sequence[str] = ()  # further observations, which claim no cause
     regardless_of_faults: bool = False  # the faults of that moment are left out, because naming them would blame them
+
+    @property
+    def uncertainty(self) -> tuple[bool, bool]:
+        return not self.cause, isinstance(self.cause, Suspected)
 
 
 class Explainer:

@@ -32,6 +32,23 @@ class StepResults:
         at = bisect.bisect(self._begun, at_ns, key=lambda run: in_ns(run.from_ms))
         return self._begun[at - 1] if at else None
 
+    def is_confirmed(self, of: Property, step: StepRun | None) -> bool:
+        """Whether the step or the fault has led to the anomaly in a trial that had no other."""
+        if len({run.name for run in self._begun} or self._disruptions.faults) == 1:
+            return True
+        again = self._evidence.repetition
+        return bool(step and again and again.step == step.name and of.name in again.properties)
+
+    def advice(self, of: Property, step: StepRun) -> list[str]:
+        again, command = self._evidence.repetition, f"To repeat only this step, add --app-steps {step.name}"
+        if not again or again.step != step.name:
+            return [command]
+        if of.name in again.properties:
+            return ["Repeated alone on a new cluster, this step led to the same violation.", command]
+        if again.failure:
+            return [f"Repeating this step alone had no result: {again.failure}.", command]
+        return ["Repeated alone on a new cluster, this step did not lead to this violation, so it may not be the cause."]
+
     def rows(self, findings: Mapping[Property, list[Finding]], violated: list[Property]) -> list[Row]:
         found: dict[str, dict[Property, set[int]]] = {run.name: {} for run in self._evidence.steps}
         for of, some in findings.items():

@@ -9,36 +9,47 @@ FAILED = "failed with "
 IN_FLIGHT_MS = 2000
 
 
+class Suspected(str):
+    """A cause that only the times tie to the records. It is reported if its fault leads to the anomaly alone."""
+
+
 def _of_writes(faults: list[Disruption], instance: int) -> list[Disruption]:
     return [one for one in faults if one.outcome and one.message.startswith("Produce ") and instance in (0, *one.instances)]
 
 
-def _has_hit(evidence: Evidence, fault: Disruption, lost: Input) -> bool:
+def _if_hit(evidence: Evidence, fault: Disruption, one: Input, cause: str) -> str:
     """If the requests could not be decoded, the input must have been written about when the fault began, or during it."""
     if fault.fault in evidence.hit_inputs:
-        return lost.id in evidence.hit_inputs[fault.fault]
-    return evidence.monotonic_ns(lost.time_ms + IN_FLIGHT_MS) >= fault.from_ns
+        return cause * (one.id in evidence.hit_inputs[fault.fault])
+    return Suspected(cause * (evidence.monotonic_ns(one.time_ms + IN_FLIGHT_MS) >= fault.from_ns))
 
 
 def of_loss(evidence: Evidence, faults: list[Disruption], lost: Input, commit: Committed | None) -> str:
     """`faults` were active between the write of the input and its commit, or shortly after it."""
     instance = commit.instance if commit else 0
     if evidence.acks == [0] and faults:
-        return "the producer writes with acks=0, so it does not learn that a write has failed"
-    done = "treated the input as done" if evidence.checkpoints else "committed the offset"
+        return Suspected("the producer writes with acks=0, so it does not learn that a write has failed")
     for fault in reversed(faults):
         if evidence.acks == [1] and fault.kind == "proc.kill" and not (fault.instances or fault.of_service):
-            return "the producer writes with acks=1, so a leader acknowledged the output and died before it was replicated (use acks=all)"
-        has_hit = _of_writes([fault], instance) and _has_hit(evidence, fault, lost)
-        if fault.outcome.startswith(FAILED) and has_hit:
-            error = fault.outcome.removeprefix(FAILED)
-            if commit and evidence.monotonic_ns(commit.time_ms + 1) < evidence.fired_ns.get(fault.fault, 0):
-                return f"the application {done} before the output was acknowledged, and a write was then rejected with {error}"
-            return f"the broker rejected a write with {error}, and the application {done} anyway (check the result of each write)"
-        if fault.outcome == "dropped" and fault.message.endswith("request") and has_hit:
-            return f"the application {done} before the output was acknowledged, and the write never reached the broker"
+            return Suspected(
+                "the producer writes with acks=1, so a leader acknowledged the output and died before it was replicated (use acks=all)"
+            )
+        if _of_writes([fault], instance) and (cause := _if_hit(evidence, fault, lost, _of_failed_write(evidence, fault, commit))):
+            return cause
     earlier = [one for one in faults if commit and one.from_ns < evidence.monotonic_ns(commit.time_ms)]
-    return _of_only_fault(earlier[0]) if len(earlier) == 1 and earlier[0].instances == (instance,) else ""
+    return Suspected(_of_only_fault(earlier[0])) if len(earlier) == 1 and earlier[0].instances == (instance,) else ""
+
+
+def _of_failed_write(evidence: Evidence, fault: Disruption, commit: Committed | None) -> str:
+    done = "treated the input as done" if evidence.checkpoints else "committed the offset"
+    if fault.outcome.startswith(FAILED):
+        error = fault.outcome.removeprefix(FAILED)
+        if commit and evidence.monotonic_ns(commit.time_ms + 1) < evidence.fired_ns.get(fault.fault, 0):
+            return f"the application {done} before the output was acknowledged, and a write was then rejected with {error}"
+        return f"the broker rejected a write with {error}, and the application {done} anyway (check the result of each write)"
+    if fault.outcome == "dropped" and fault.message.endswith("request"):
+        return f"the application {done} before the output was acknowledged, and the write never reached the broker"
+    return ""
 
 
 def _of_only_fault(fault: Disruption) -> str:
@@ -83,19 +94,18 @@ def of_pending_offset(evidence: Evidence, faults: list[Disruption]) -> str:
     )
 
 
-def of_reordering(faults: list[Disruption], early: Output) -> str:
+def of_reordering(evidence: Evidence, faults: list[Disruption], overtaken: Input, early: Output) -> str:
     """`faults` were active between the write of an input and its output, which `early` has overtaken."""
-    failed = [one for one in _of_writes(faults, 0) if one.outcome.startswith(FAILED)]
-    if early.producer >= 0 or not failed:
-        return ""
-    return f"a write {failed[-1].outcome}, and a later one overtook its retry, because the producer is not idempotent (enable.idempotence)"
+    failed = [one for one in _of_writes(faults, 0) if one.outcome.startswith(FAILED) and early.producer < 0]
+    why = "and a later one overtook its retry, because the producer is not idempotent (enable.idempotence)"
+    return next(filter(None, (_if_hit(evidence, one, overtaken, f"a write {one.outcome}, {why}") for one in reversed(failed))), "")
 
 
-def of_duplicate(faults: list[Disruption], first: Output) -> str:
+def of_duplicate(evidence: Evidence, faults: list[Disruption], one: Input, first: Output) -> str:
     """`faults` were active between the two outputs."""
-    if first.producer < 0 and faults and all(one.outcome == "lost" for one in faults) and _of_writes(faults, 0):
-        return "the response to a write was lost, and the producer repeated it without idempotence (enable.idempotence)"
-    return ""
+    writes = _of_writes(faults, 0) if first.producer < 0 and all(fault.outcome == "lost" for fault in faults) else []
+    cause = "the response to a write was lost, and the producer repeated it without idempotence (enable.idempotence)"
+    return next(filter(None, (_if_hit(evidence, fault, one, cause) for fault in writes)), "")
 
 
 def of_repeated_transaction(faults: list[Disruption], first: Committed, second: Committed) -> str:

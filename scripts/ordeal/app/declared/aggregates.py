@@ -53,7 +53,7 @@ def fields_in(record: Record) -> list[str]:
 
 
 def values_in(record: Record) -> dict[str, object]:
-    """Returns nothing for binary data, whose fields cannot be told apart."""
+    """Returns nothing for binary data, whose fields cannot be distinguished."""
     if not _is_long(record) and BINARY.search((record.value or b"").decode(errors="replace")):
         return {}
     parsed = matching.json_of(record)

@@ -29,6 +29,7 @@ class Values:
             if example:
                 error.detail, error.hint = example, f"save this record, and give it with --app-sample; {id_fields.MARK_HINT}"
             raise
+        self.size = len(self._samples)
         self.has_narrow_ids = any("{id:int32}" in str(one) for one in self._samples)
         self.has_own_keys = any(one.has_key and "{key}" not in (one.key or "") for one in self._samples)
         self.has_ids_in_keys = all(samples.HAS_ID.search(one.key or "") for one in self._samples)

@@ -118,6 +118,14 @@ class Calm(NamedTuple):
     relapses: Sequence[Absence]
 
 
+class Repetition(NamedTuple):
+    """A second trial, which had only one step."""
+
+    step: str
+    properties: Sequence[str]  # those with an anomaly in that step
+    failure: str = ""  # why it has no result
+
+
 class StageAnomaly(NamedTuple):
     input: int
     kind: str  # "lost", "duplicated" or "ahead"
@@ -173,6 +181,7 @@ class Evidence:
     doubts: list[str] = field(default_factory=list)  # reasons that rule out a pass
     cluster_doubts: list[str] = field(default_factory=list)  # reasons that rule out both a pass and a violation
     steps: list[StepRun] = field(default_factory=list)
+    repetition: Repetition | None = None
     members_checked: bool = False
     absences: list[Absence] = field(default_factory=list)
     last_activities: list[LastActivity] = field(default_factory=list)  # of the instances that have not recovered
@@ -194,7 +203,7 @@ class Evidence:
         self.inputs[at] = one._replace(expected=shared((*one.expected[:destination], bounds, *one.expected[destination + 1 :])))
 
     def attribute(self, at: int, ids: Sequence[int] | None) -> None:
-        assert "visible_outputs" not in vars(self)
+        assert not vars(self).keys() & {"visible_outputs", "single_outputs"}
         self.outputs[at] = self.outputs[at]._replace(ids=None if ids is None else tuple(ids))
 
     @cached_property
@@ -208,6 +217,18 @@ class Evidence:
                 else:
                     found[output.destination, number] = [output]  # appending to an empty list would reserve room for four
         return found
+
+    @cached_property
+    def single_outputs(self) -> dict[tuple[int, int], list[int]]:
+        """The indexes of the visible outputs that name one input and are no dead letters, by destination and input id."""
+        found = defaultdict(list)
+        for index, output in enumerate(self.outputs):
+            if output.outcome in VISIBLE and output.ids and len(output.ids) == 1 and not self.is_dead_letter(output):
+                found[output.destination, output.ids[0]].append(index)
+        return dict(found)
+
+    def is_dead_letter(self, output: Output) -> bool:
+        return output.place.topic != self.destinations[output.destination]
 
     @cached_property
     def commits_of(self) -> dict[Partition, list[Committed]]:

@@ -3,13 +3,12 @@
 import itertools
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
-from functools import cached_property
 from typing import Any
 
 from ordeal.app.declared import aggregates
 from ordeal.app.declared.aggregates import ADDITIVE, Fold
 from ordeal.app.declared.declaration import TOTALS, App
-from ordeal.app.logs import VISIBLE, Record
+from ordeal.app.logs import Record
 from ordeal.app.recorded.evidence import Evidence, Input, StateCheck, WrongValue
 
 RUN_MIN = 3  # a field is taken for a running value only if a key has this many outputs
@@ -22,14 +21,9 @@ class States:
         self._records: list[Record] = list(itertools.chain.from_iterable(records))
         self._poisoned = set(evidence.poisoned)
 
-    @cached_property
+    @property
     def _outputs(self) -> dict[tuple[int, int], list[int]]:
-        """The indexes of the outputs that name one input, by destination and input id."""
-        found, names = defaultdict(list), self._evidence.destinations
-        for index, output in enumerate(self._evidence.outputs):
-            if output.outcome in VISIBLE and output.ids and len(output.ids) == 1 and output.place.topic == names[output.destination]:
-                found[output.destination, output.ids[0]].append(index)
-        return found
+        return self._evidence.single_outputs
 
     def check(self) -> list[StateCheck]:
         named = ((to, destination) for to, destination in enumerate(self._app.outputs) if destination.match != TOTALS)

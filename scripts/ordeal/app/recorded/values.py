@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping
 
 from ordeal.app.declared import aggregates
 from ordeal.app.declared.declaration import BY_CONTENT, TOTALS, App
-from ordeal.app.logs import VISIBLE, Record
+from ordeal.app.logs import Record
 from ordeal.app.recorded.evidence import Evidence, Input, StateCheck, WrongValue
 
 BASES = ("key", "amount")  # the fields of an input whose values repeat
@@ -34,10 +34,7 @@ def is_contradiction(field: StateCheck, wrong: WrongValue) -> bool:
 class _Destination:
     def __init__(self, app: App, evidence: Evidence, records: list[Record], to: int):
         self._app, self._evidence, self._records, self._to = app, evidence, records, to
-        self._outputs: dict[int, list[int]] = defaultdict(list)  # their indexes, by input id
-        for index, output in enumerate(evidence.outputs):
-            if output.place.topic == evidence.destinations[to] and output.outcome in VISIBLE and output.ids and len(output.ids) == 1:
-                self._outputs[output.ids[0]].append(index)
+        self._outputs = {number: indexes for (of, number), indexes in evidence.single_outputs.items() if of == to}
         poisoned = set(evidence.poisoned)
         self._inputs = [one for one in evidence.visible_inputs if one.id in self._outputs and one.id not in poisoned]
 

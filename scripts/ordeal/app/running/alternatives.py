@@ -1,6 +1,5 @@
 """Finds the undeclared topics, such as dead-letter topics, to which an application sends inputs instead of an output."""
 
-from ordeal.app import inputs
 from ordeal.app.declared import matching
 from ordeal.app.logs import VISIBLE, Logs
 from ordeal.app.running.collector import Collector
@@ -11,8 +10,8 @@ OVERLAP_MAX = 0.25  # between a topic's inputs and those with the usual output; 
 UNDISTURBED_MIN = 20  # inputs of the warm-up, which a topic would have if it had a share of the usual traffic
 
 
-def infer(collector: Collector, logs: Logs, guessed: set[str], faults_from_ms: int) -> list[str]:
-    """Adds them to the declaration, and returns descriptions. `guessed` has the destinations whose expectation was inferred."""
+def infer(collector: Collector, logs: Logs, filtered: set[str], faults_from_ms: int) -> list[str]:
+    """Adds them to the declaration, and returns descriptions. `filtered` has the destinations that seem to be behind a filter."""
     app, proposed = collector.app, []
     if app.oracle or not logs.other_topics(app.topics):
         return []  # collecting the evidence is slow, and runs the sink's command
@@ -27,7 +26,7 @@ def infer(collector: Collector, logs: Logs, guessed: set[str], faults_from_ms: i
             without = {one.id for one in visible.values() if not evidence.count(one, number)}
             missing = {n for n in found & without if number in evidence.lacking(visible[n])}
             early = {n for n in without if visible[n].time_ms < faults_from_ms and not evidence.before_first_commit(visible[n])}
-            explains_filter = to.topic in guessed and to.expect == inputs.ONE_OR_NONE and early and early <= found
+            explains_filter = to.topic in filtered and early and early <= found
             missing |= found & without & set(evidence.poisoned)
             usual = visible.keys() - without
             undisturbed = {n for n in usual if evidence.is_processed_in_warmup(visible[n], number)}

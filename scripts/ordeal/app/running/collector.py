@@ -51,6 +51,7 @@ class Collector:
     def collect(self, logs: Logs, records: list[list[Record]]) -> Evidence:
         self.comparisons = {}
         evidence = self._unattributed(logs, records)
+        _let_dead_letters_suffice(evidence)
         for to, first in self.totals_from.items():
             totals = self.comparisons[to] = Totals(self.app, evidence, to, indexed(records, to))
             totals.attribute(first)
@@ -172,6 +173,16 @@ class Collector:
 def indexed(records: list[list[Record]], to: int) -> list[tuple[int, Record]]:
     """Returns the records of a destination with the indexes of their outputs in the evidence."""
     return list(zip(itertools.count(sum(map(len, records[:to]))), records[to]))
+
+
+def _let_dead_letters_suffice(evidence: Evidence) -> None:
+    """One dead letter stands for all outputs of its input."""
+    letters = (one for one in evidence.outputs if evidence.is_dead_letter(one) and one.outcome in VISIBLE)
+    diverted = {(number, letter.destination) for letter in letters for number in letter.ids or ()}
+    for at, one in enumerate(evidence.inputs) if diverted else ():
+        for to, (least, most) in enumerate(one.expected):
+            if least > 1 and (one.id, to) in diverted:
+                evidence.expect(at, to, (1, most))
 
 
 def _text(key: bytes | None) -> str | None:

@@ -1,23 +1,19 @@
 """Gives inputs to an application that is a producer, and records which of them it has acknowledged."""
 
-import http.client
-import socket
 import subprocess
 import threading
 import time
-from collections.abc import Callable
 from pathlib import Path
 from typing import NamedTuple
 
 from ordeal.app import inputs
 from ordeal.app.declared.declaration import maker, parse_feed
-from ordeal.app.running import log_errors
+from ordeal.app.running import http_requests, log_errors
 from ordeal.app.running.instances import Instances
 from ordeal.app.running.pipes import Pipes
 from ordeal.errors import usage
 
 BATCH_S, TIMEOUT_S, HTTP_TIMEOUT_S = 0.1, 30, 2
-Dial = Callable[[tuple[str, int], float], socket.socket]
 
 
 class Sent(NamedTuple):
@@ -34,7 +30,7 @@ class Rejected(Exception):
 class Feeder:
     """An input is sent once. After an error, it may have an output, but does not need one."""
 
-    def __init__(self, instances: Instances, sent: list[Sent], dial: Dial):
+    def __init__(self, instances: Instances, sent: list[Sent], dial: http_requests.Dial):
         """`dial` connects within the trial's network."""
         self.app, self._instances, self._sent, self._dial = instances.app, instances, sent, dial
         self._kind, self._argument = parse_feed(self.app.inputs[0].feed)
@@ -107,17 +103,6 @@ class Feeder:
             raise usage(f"the feed cannot append to {path}: {error.strerror}") from error
 
     def _post(self, body: bytes) -> None:
-        port, _, path = self._argument.partition("/")
         address = list(self._instances.by_address)[len(self._sent) % self.app.instances]
-        connection = http.client.HTTPConnection(address, int(port))
-        try:
-            connection.sock = self._dial((address, int(port)), HTTP_TIMEOUT_S)
-            connection.sock.settimeout(HTTP_TIMEOUT_S)
-            connection.request("POST", "/" + path, body, {"Content-Type": "application/json"})
-            status = connection.getresponse().status
-        except (OSError, http.client.HTTPException) as error:
-            raise Rejected(f"POST to port {port} failed: {error}") from error
-        finally:
-            connection.close()
-        if not 200 <= status < 300:
-            raise Rejected(f"POST to port {port} returned the status {status}")
+        if failure := http_requests.failure(self._dial, address, self._argument, range(200, 300), HTTP_TIMEOUT_S, body):
+            raise Rejected(failure)

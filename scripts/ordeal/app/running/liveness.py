@@ -1,12 +1,12 @@
 """Restarts an instance whose liveness probe fails, as an orchestrator would."""
 
-import http.client
 import time
 from collections import Counter
 from collections.abc import Callable
 from typing import Any
 
 from ordeal.app.declared.declaration import parse_probe
+from ordeal.app.running import http_requests
 from ordeal.app.running.app_processes import AppProcesses
 from ordeal.errors import usage
 from ordeal.terminal import count
@@ -22,7 +22,6 @@ class Liveness:
     def __init__(self, processes: AppProcesses):
         self.processes, self._instances, self._app = processes, processes.instances, processes.instances.app
         self.restarts = 0
-        self.while_down: Callable[[int], object] = lambda _: None  # gets the instance before it is started again
         self._grace: dict[int, float] = {}  # by running instance: until when it may be starting
         self._failures: Counter[int] = Counter()
         self._next_poll = 0.0
@@ -37,7 +36,7 @@ class Liveness:
         """A probe that fails without faults would only keep restarting the application."""
         if not self._app.liveness:
             return
-        self._dial, deadline = self.processes.dialer().dial, time.monotonic() + PERIOD_S * FAILURES_MAX
+        self._dial, deadline = self.processes.dialer().dial, time.monotonic() + max(PERIOD_S * FAILURES_MAX, self._app.start_s / 3)
         for instance in range(1, self._app.instances + 1):
             while failure := self._failure(instance):
                 if time.monotonic() > deadline:
@@ -45,8 +44,8 @@ class Liveness:
                 self.processes.monitor.sleep(PERIOD_S)
             self._grace[instance] = 0
 
-    def poll(self) -> None:
-        """Call it only while no fault is active."""
+    def poll(self, while_down: Callable[[int], object] = lambda _: None) -> None:
+        """Call it only while no fault is active. `while_down` gets an instance before it is started again."""
         if not self._app.liveness or time.monotonic() < self._next_poll:
             return
         for instance in list(self._grace):
@@ -56,7 +55,7 @@ class Liveness:
                 self._failures[instance] += 1
         for instance in [one for one in self._grace if self._failures[one] >= FAILURES_MAX]:
             self.restarts += 1
-            self.processes.restart(instance, self.while_down)
+            self.processes.restart(instance, while_down)
         self._next_poll = time.monotonic() + PERIOD_S
 
     def notes(self) -> list[str]:
@@ -64,22 +63,9 @@ class Liveness:
 
     def _failure(self, instance: int) -> str:
         kind, argument = parse_probe(self._app.liveness)
-        return self._failure_of_request(instance, argument) if kind == "http" else self._failure_of_command(instance, argument)
-
-    def _failure_of_request(self, instance: int, argument: str) -> str:
-        port, _, path = argument.partition("/")
-        endpoint = list(self._instances.by_address)[instance - 1], int(port)
-        connection = http.client.HTTPConnection(*endpoint)
-        try:
-            connection.sock = self._dial(endpoint, TIMEOUT_S)
-            connection.sock.settimeout(TIMEOUT_S)
-            connection.request("GET", "/" + path)
-            status = connection.getresponse().status
-        except (OSError, http.client.HTTPException) as error:
-            return f"GET at port {port} failed: {error}"
-        finally:
-            connection.close()
-        return "" if 200 <= status < 400 else f"GET at port {port} returned the status {status}"
+        if kind != "http":
+            return self._failure_of_command(instance, argument)
+        return http_requests.failure(self._dial, list(self._instances.by_address)[instance - 1], argument, range(200, 400), TIMEOUT_S)
 
     def _failure_of_command(self, instance: int, command: str) -> str:
         argv, env = self._instances.shell(command, instance)

@@ -70,18 +70,18 @@ class Recovery:
         self.is_complete()
         return not (self.absences or self._unknown) or self.is_absence_overdue(logs)
 
-    def has_failed(self, logs: Logs, waiting: Collection[Partition]) -> bool:
-        is_overdue = _waited_s(self._calm_ns, logs) > self._app.patience_s and not logs.open_topics()
-        return is_overdue or self.is_absence_overdue(logs) or self.is_stalled(logs, waiting)
-
     def is_absence_overdue(self, logs: Logs) -> bool:
         return _waited_s(self._complete_ns, logs) > self._app.patience_s or self._are_silent({one.instance for one in self.absences}, logs)
 
-    def is_stalled(self, logs: Logs, waiting: Collection[Partition]) -> bool:
-        """Whether the owners of these partitions have stopped trying."""
+    def find_owners(self, logs: Logs, waiting: Collection[Partition]) -> None:
+        """Records which instances should process these partitions."""
         owners = next((one.owners for one in reversed(logs.generations[self._app.group])), {})
         self._owners = {of: self._instances.by_client_host.get(owners.get(of, ""), 0) for of in waiting}
         self._stalled = set(self._regular if 0 in self._owners.values() else self._owners.values())
+
+    def is_stalled(self, logs: Logs, waiting: Collection[Partition]) -> bool:
+        """Whether the owners of these partitions have stopped trying."""
+        self.find_owners(logs, waiting)
         return self._are_silent(self._stalled, logs) and not logs.open_topics()
 
     def _are_silent(self, instances: Collection[int], logs: Logs) -> bool:

@@ -52,7 +52,7 @@ class StallDetector:
         inputs = [one.id for one in evidence.untouched() if one.places[0][:2] in stalled]
         waited_s = min((now - self._states[of][1] for of in stalled), default=0)
         if recovery:
-            recovery.is_stalled(logs, stalled)  # it finds their owners
+            recovery.find_owners(logs, stalled)
         return Stall(wall_ms(), waited_s, inputs, absences, recovery.last_activities() if recovery else [])
 
 

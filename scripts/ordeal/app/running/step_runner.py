@@ -49,7 +49,6 @@ class StepRunner:
         self._wire, self._recovery, self._progress = wire, recovery, progress
         self._outputs = processes.instances.outputs
         self._faults = StepFaults(processes, wire, recovery, progress, feed)
-        liveness.while_down = lambda instance: self._faults.timers.expire(instance, with_static=False)
         self._repeats, self._chance = spec.repeats_app_steps, random.Random(spec.seed)
         self._ends_at_stall, selected = spec.fail_fast, self._selected(spec.seed)
         self._left_out = [step for step in selected if steps.is_left_out(step.name, self._app.steps)]
@@ -82,7 +81,10 @@ class StepRunner:
         elif event.get("event") == "app.exit" and not event.get("expected") and instance_on(event["id"]) <= self._app.instances:
             self._faults.down.add(instance_on(event["id"]))
             if time.monotonic_ns() - event["t"] < ACTIVE_NS:
-                self._faults.timers.expire(instance_on(event["id"]), with_static=False)
+                self._expire(instance_on(event["id"]))
+
+    def _expire(self, instance: int) -> None:
+        self._faults.timers.expire(instance, with_static=False)
 
     def tick(self) -> None:
         pass
@@ -135,7 +137,7 @@ class StepRunner:
             self.extra_s += (waited_s := time.monotonic() - began)
             self._faults.deadline = deadline = deadline + waited_s
         for one in stall.activities:
-            self._processes.restart(one.instance, self._liveness.while_down)
+            self._processes.restart(one.instance, self._expire)
         if self._wait(deadline, self._app.start_s + short_s) or self._ends_at_stall:
             self._obstacle = f"{NOT_RECOVERED} {self._last_injected}"
         return self.has_recovered and not self._ends_at_stall
@@ -153,10 +155,10 @@ class StepRunner:
                 break
             if stall := detector.poll():
                 return stall
-            if time.monotonic() > give_up_at and recovery.has_failed(progress.logs, progress.waiting()):
+            if time.monotonic() > give_up_at and not progress.logs.open_topics():
                 self._obstacle = f"{NOT_RECOVERED} {cause}"
                 break
-            self._liveness.poll()
+            self._liveness.poll(self._expire)
             self._faults.abort_abandoned()
             self._faults.wait(POLL_S)
         return None

@@ -12,6 +12,7 @@ from ordeal.app.recorded import baseline
 from ordeal.app.recorded.evidence import Evidence, Input, Output
 from ordeal.app.recorded.state import States
 from ordeal.app.recorded.totals import Totals
+from ordeal.app.running import expectations
 from ordeal.app.running.collector import Collector, indexed
 from ordeal.errors import USAGE, OrdealError, usage
 
@@ -33,7 +34,7 @@ class Warmup:
         self.collector, self.app = collector, collector.app
         self.proposed = [text for one in self.app.inputs if (values := self.app.values_of(one)) for text in values.remarks(one.topic)]
         self.repeating: list[str] = []  # destinations whose inferred number of outputs may count duplicates
-        self.guessed: set[str] = set()  # destinations whose number of outputs was inferred
+        self.filtered: set[str] = set()  # destinations in which an input had one output or none
 
     def poll(self, logs: Logs, now_ms: int, last: bool, records: list[list[Record]] | None = None) -> bool:
         """Returns whether the faults can begin. On the `last` poll it raises an error instead of returning False."""
@@ -178,9 +179,12 @@ class Warmup:
         windows = [n for n, _ in open_ones if n in listing]
         if last and 2 * len(self._sample(evidence, now_ms, windows)) < len(self._sample(evidence, now_ms, [])):
             windows = []  # too many inputs are in no output for that to be a delay
-        sample = self._sample(evidence, now_ms, windows)
+        finished = self._finished(evidence, now_ms, windows)
+        sample = finished[-inputs.AMOUNTS :]
         counts = [Counter(evidence.count(one, n) for one in sample) for n, _ in open_ones]
-        if not last and (len(sample) < inputs.AMOUNTS or any(len(seen) > 1 or 0 in seen for seen in counts)):
+        varying = [n for (n, _), seen in zip(open_ones, counts) if len(seen) > 1 or 0 in seen]
+        rules = {n: rule for n in varying if n not in windows and (rule := self._rule(evidence, n, finished, last))}
+        if not last and (len(sample) < inputs.AMOUNTS or len(rules) < len(varying)):
             return False
         if len(sample) < SAMPLE_MIN:
             raise usage(
@@ -188,29 +192,41 @@ class Warmup:
                 "if it cannot keep up, lower --rate or raise app.start_timeout_s; otherwise specify --app-expect",
             )
         for (n, to), seen in zip(open_ones, counts):
-            if max(seen) == 0 or (len(seen) > 1 and max(seen) > 1):
+            if n not in rules and (max(seen) == 0 or (len(seen) > 1 and max(seen) > 1)):
                 found = ", ".join(f"{many} inputs have {each}" for each, many in sorted(seen.items()))
                 raise usage(
                     f"the number of outputs per input in {to.topic} cannot be inferred: without faults, {found}",
                     "specify it with --app-expect",
                 )
-            self.guessed.add(to.topic)
+            self.filtered |= {to.topic} if set(seen) == {0, 1} else set()
             if n in windows and list(seen) == [1]:
                 to.expect = inputs.WINDOW
                 self.proposed.append(f"the outputs in {to.topic} are windows or batches, and each input is listed in one of them")
                 continue
             to.expect = str(max(seen)) if len(seen) == 1 else inputs.ONE_OR_NONE
             outputs = "one output or none" if len(seen) > 1 else "one output" if max(seen) == 1 else f"{max(seen)} outputs"
-            self.proposed.append(f"each input has {outputs} in {to.topic} (observed for {len(sample):,} consecutive inputs without faults)")
-            if max(seen) > 1 and _look_alike(evidence.visible_outputs[n, sample[-1].id], records[n]):
+            claim = f"each input has {outputs} in {to.topic} (observed for {len(sample):,} consecutive inputs without faults)"
+            if rule := rules.get(n):
+                to.expect, claim = rule.expression, rule.description(to.topic)
+            self.proposed.append(claim)
+            fullest = next(one for one in reversed(sample) if evidence.count(one, n) == max(seen))
+            if max(seen) > 1 and _look_alike(evidence.visible_outputs[n, fullest.id], records[n]):
                 if evidence.checkpoints and max(seen) == self.app.instances:
                     message = f"each of the {max(seen)} instances seems to process every input"
                     raise usage(message, "add --app-instances 1, or --app-expect if this is intended")
                 self.repeating.append(to.topic)
         return True
 
+    def _rule(self, evidence: Evidence, to: int, finished: list[Input], last: bool) -> expectations.Rule | None:
+        """The first rebalances may have duplicated outputs, so the latest inputs are tried first."""
+        counts = [(one.id, evidence.count(one, to)) for one in finished if not evidence.before_first_commit(one)]
+        return expectations.learn(self.app, dict(counts[-expectations.SAMPLE :]), last) or expectations.learn(self.app, dict(counts), last)
+
     def _sample(self, evidence: Evidence, now_ms: int, windows: list[int]) -> list[Input]:
-        """Returns the most recent consecutive inputs that the group has committed, and whose windows have been closed."""
+        return self._finished(evidence, now_ms, windows)[-inputs.AMOUNTS :]
+
+    def _finished(self, evidence: Evidence, now_ms: int, windows: list[int]) -> list[Input]:
+        """Returns the consecutive inputs that the group has committed, and whose windows have been closed."""
         closed = evidence.last_with_output(windows)
         # The first step waits for a stalled partition. In any other plan, a kill could revive it and hide the stall.
         skipped = _stalled(evidence) if self.app.steps else set()
@@ -220,7 +236,7 @@ class Warmup:
             return evidence.passed(one) and one.time_ms < now_ms - IN_FLIGHT_MS and is_closed
 
         candidates = (one for one in evidence.visible_inputs if one.places[0][:2] not in skipped)
-        return list(itertools.takewhile(is_done, candidates))[-inputs.AMOUNTS :]
+        return list(itertools.takewhile(is_done, candidates))
 
 
 def _look_alike(outputs: list[Output], records: list[Record]) -> bool:

@@ -1,0 +1,40 @@
+"""Learns from the warm-up how the number of outputs follows from the content of an input, as it does for a filter."""
+
+from collections import Counter
+from collections.abc import Mapping
+from typing import NamedTuple
+
+from ordeal.app import inputs
+from ordeal.app.declared.declaration import App
+from ordeal.app.recorded.values import AGREEMENTS_MIN
+
+SAMPLE = 2 * inputs.AMOUNTS  # so that every amount is repeated
+
+
+class Rule(NamedTuple):
+    basis: str
+    counts: list[int]  # by the remainder of an input's serial number
+
+    @property
+    def expression(self) -> str:
+        return f"{self.counts}[id // 1000 % 10**8 % {len(self.counts)}]"
+
+    def description(self, topic: str) -> str:
+        shares = (f"{many / len(self.counts):.1%} have {each}" for each, many in sorted(Counter(self.counts).items()))
+        return f"an input's {self.basis} decides how many outputs it has in {topic} (without faults, {', '.join(shares)})"
+
+
+def learn(app: App, counts: Mapping[int, int], is_last_chance: bool) -> Rule | None:
+    """`counts` are the numbers of outputs, by input id. The content of the inputs repeats, and each repetition can refute a rule."""
+    if len(counts) < (1 if is_last_chance else SAMPLE):
+        return None
+    samples = ((values.size, "record in the sample") for values in map(app.values_of, app.inputs) if values)
+    common = Counter(counts.values()).most_common(1)[0][0]
+    for period, basis in sorted([(len(app.inputs), "topic"), (app.keys, "key"), (inputs.AMOUNTS, "amount"), *samples]):
+        table: dict[int, int] = {}
+        if any(table.setdefault(inputs.serial_of(number) % period, many) != many for number, many in counts.items()):
+            continue
+        agreements = sum(many != common for many in counts.values()) - sum(many != common for many in table.values())
+        if len(table) == period and agreements >= AGREEMENTS_MIN:
+            return Rule(basis, [table[remainder] for remainder in range(period)])
+    return None

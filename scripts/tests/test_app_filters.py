@@ -1,0 +1,85 @@
+"""Filters and fan-outs are inferred from repeated contents, and then show losses and duplicates."""
+
+import pytest
+from app_recording import ID, Recording, violated
+
+from ordeal.app import inputs
+from ordeal.app.declared.declaration import App, Destination
+from ordeal.app.running import alternatives, expectations
+from ordeal.app.running.warmup import Warmup
+
+WARMUP, LATER = 2100, 50
+
+
+def amount(serial):
+    return inputs.Fields.of(ID(serial), 1).amount
+
+
+def warmed_up(outputs_of, **declared):
+    recording = Recording(WARMUP + LATER, outputs=[Destination()], **declared)
+    for serial in range(WARMUP):
+        recording.output(*[serial] * outputs_of(serial))
+    recording.commit(WARMUP)
+    assert (warmup := Warmup(recording.collector)).poll(recording.logs, 10**9, False)
+    return recording, warmup
+
+
+@pytest.mark.parametrize(
+    ("outputs_of", "basis"),
+    [(lambda serial: amount(serial) >= 700, "amount"), (lambda serial: serial % 10 != 7, "key"), (lambda s: amount(s) // 400, "amount")],
+)
+@pytest.mark.parametrize("is_lost", [False, True])
+def test_a_filter_or_a_fan_out_that_follows_from_the_content_shows_a_loss(outputs_of, basis, is_lost):
+    recording, warmup = warmed_up(outputs_of)
+    later = [serial for serial in range(WARMUP, WARMUP + LATER) for _ in range(outputs_of(serial))]
+    recording.output(*later[is_lost:])
+    recording.commit(WARMUP + LATER)
+    found = recording.assess("at-least-once")
+    assert f"input's {basis} decides" in warmup.proposed[-1]
+    assert (found.verdict, violated(found)) == (("fail", {"app-lost-input": 1}) if is_lost else ("pass", {}))
+
+
+def test_an_output_that_contradicts_the_inferred_filter_is_unknown():
+    recording, _ = warmed_up(lambda serial: amount(serial) >= 700)
+    recording.output(*range(WARMUP, WARMUP + LATER))
+    recording.commit(WARMUP + LATER)
+    found = recording.assess("at-least-once")
+    assert found.verdict == "unknown" and "--app-expect" in found.sentence()
+
+
+@pytest.mark.parametrize(
+    ("size", "outputs_of", "is_last_chance", "is_learned"),
+    [
+        (2000, lambda serial: amount(serial) < 20, False, True),
+        (2000, lambda serial: amount(serial) < 19, False, False),  # one agreement too few
+        (1999, lambda serial: amount(serial) < 500, False, False),
+        (1100, lambda serial: amount(serial) < 500, True, True),
+        (999, lambda serial: amount(serial) < 500, True, False),  # no amount was repeated
+        (2000, lambda serial: amount(serial) < 500 and serial != 1000, False, False),
+        (3000, lambda serial: serial % 7 == 0, True, False),  # a sample
+        (3000, lambda serial: serial < 1000, True, False),  # each amount passes once
+    ],
+)
+def test_a_rule_needs_repetitions_that_could_have_refuted_it(size, outputs_of, is_last_chance, is_learned):
+    counts = {ID(serial): int(outputs_of(serial)) for serial in range(size)}
+    assert bool(expectations.learn(App(), counts, is_last_chance)) == is_learned
+
+
+def test_inputs_that_seem_filtered_but_go_to_another_topic_are_required_there():
+    recording, warmup = warmed_up(lambda serial: amount(serial) >= 50)
+    recording.output(*(serial for serial in range(WARMUP) if amount(serial) < 50), topic="invalid")
+    recording.output(*(serial for serial in range(WARMUP, WARMUP + LATER) if amount(serial) >= 50))
+    recording.commit(WARMUP + LATER)
+    alternatives.infer(recording.collector, recording.logs, warmup.filtered, recording.evidence().inputs[WARMUP].time_ms)
+    lost = sum(amount(serial) < 50 for serial in range(WARMUP, WARMUP + LATER))
+    assert lost and violated(recording.assess("at-least-once")) == {"app-lost-input": lost}
+
+
+@pytest.mark.parametrize(("topic", "expected"), [("errors", {}), ("app-out", {"app-lost-input": 1})])
+def test_one_dead_letter_stands_for_all_outputs_of_its_input(topic, expected):
+    recording = Recording(3, outputs=[Destination(match="value", expect="2", alternatives=["errors"])])
+    recording.output(0, 0)
+    recording.output(1, topic=topic)
+    recording.output(2, 2)
+    recording.commit(3)
+    assert violated(recording.assess("at-least-once")) == expected
