@@ -7,6 +7,7 @@ from ordeal.app import inputs
 from ordeal.app.declared.declaration import App, Destination
 from ordeal.app.running import alternatives, expectations
 from ordeal.app.running.warmup import Warmup
+from ordeal.errors import OrdealError
 
 WARMUP, LATER = 2100, 50
 
@@ -83,3 +84,25 @@ def test_one_dead_letter_stands_for_all_outputs_of_its_input(topic, expected):
     recording.output(2, 2)
     recording.commit(3)
     assert violated(recording.assess("at-least-once")) == expected
+
+
+def slow_start(is_committed_early, rebalances):
+    """The first ten inputs have no output, and the eleventh has two."""
+    recording = Recording(100, outputs=[Destination()])
+    if not is_committed_early:
+        recording.logs.commits.clear()
+    recording.output(10)
+    if rebalances:
+        recording.assign(2)
+    recording.output(*range(10, 100))
+    recording.commit(10)
+    recording.commit(100)
+    Warmup(recording.collector).poll(recording.logs, 10**9, True)
+    return recording.app.outputs[0].expect
+
+
+def test_a_short_warm_up_leaves_out_only_what_the_start_explains():
+    assert slow_start(is_committed_early=False, rebalances=True) == "1"
+    assert slow_start(is_committed_early=True, rebalances=True) == inputs.ONE_OR_NONE
+    with pytest.raises(OrdealError, match="89 inputs have 1, 1 inputs have 2"):
+        slow_start(is_committed_early=False, rebalances=False)

@@ -1,11 +1,13 @@
 """Learns from the warm-up how the number of outputs follows from the content of an input, as it does for a filter."""
 
+import statistics
 from collections import Counter
 from collections.abc import Mapping
 from typing import NamedTuple
 
 from ordeal.app import inputs
 from ordeal.app.declared.declaration import App
+from ordeal.app.recorded.evidence import Evidence, Input
 from ordeal.app.recorded.values import AGREEMENTS_MIN
 
 SAMPLE = 2 * inputs.AMOUNTS  # so that every amount is repeated
@@ -38,3 +40,20 @@ def learn(app: App, counts: Mapping[int, int], is_last_chance: bool) -> Rule | N
         if len(table) == period and agreements >= AGREEMENTS_MIN:
             return Rule(basis, [table[remainder] for remainder in range(period)])
     return None
+
+
+def without_startup(evidence: Evidence, sample: list[Input], destinations: list[int], size_min: int) -> list[Input]:
+    """Leaves out the inputs that a start at the end of the log has skipped, or that a rebalance has repeated, if enough remain."""
+    remaining = sample
+    for to in destinations:
+        if any(evidence.before_first_commit(one) and not evidence.count(one, to) for one in remaining):
+            remaining = [one for one in remaining if not evidence.before_first_commit(one)]
+        usual = statistics.mode([evidence.count(one, to) for one in remaining if evidence.count(one, to)] or [1])
+        remaining = [one for one in remaining if evidence.count(one, to) <= usual or not _has_moved(evidence, one, to)]
+    return remaining if len(remaining) >= size_min else sample
+
+
+def _has_moved(evidence: Evidence, one: Input, to: int) -> bool:
+    outputs = evidence.visible_outputs[to, one.id]
+    until_ms = max(output.time_ms for output in outputs)
+    return len({output.producer for output in outputs}) > 1 or any(one.time_ms < at <= until_ms for at in evidence.rebalances_ms)

@@ -181,6 +181,8 @@ class Warmup:
             windows = []  # too many inputs are in no output for that to be a delay
         finished = self._finished(evidence, now_ms, windows)
         sample = finished[-inputs.AMOUNTS :]
+        if last:  # a slow application never gets far enough from its start
+            sample = expectations.without_startup(evidence, sample, [n for n, _ in open_ones], SAMPLE_MIN)
         counts = [Counter(evidence.count(one, n) for one in sample) for n, _ in open_ones]
         varying = [n for (n, _), seen in zip(open_ones, counts) if len(seen) > 1 or 0 in seen]
         rules = {n: rule for n in varying if n not in windows and (rule := self._rule(evidence, n, finished, last))}
