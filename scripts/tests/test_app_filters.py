@@ -21,7 +21,8 @@ def warmed_up(outputs_of, **declared):
     for serial in range(WARMUP):
         recording.output(*[serial] * outputs_of(serial))
     recording.commit(WARMUP)
-    assert (warmup := Warmup(recording.collector)).poll(recording.logs, 10**9, False)
+    warmup = Warmup(recording.collector)
+    assert warmup.poll(recording.logs, 10**9, False)
     return recording, warmup
 
 
