@@ -387,3 +387,16 @@ def test_a_copied_transaction_marker_does_not_hide_a_loss():
     recording = losing("proc.kill", "c101")
     recording.batch("app-out", bytes(4), bytes(6))
     assert violated(recording.assess("at-least-once")) == {"app-lost-input": 1}
+
+
+@pytest.mark.parametrize(
+    ("promise", "has_aborted_input", "verdict"),
+    [("at-least-once", True, "pass"), ("exactly-once", True, "unknown"), ("at-least-once", False, "unknown")],
+)
+def test_a_copied_marker_is_allowed_only_where_its_aborted_input_is(promise, has_aborted_input, verdict):
+    recording = Recording(1)
+    if has_aborted_input:
+        recording.input(1, aborted=True)
+    recording.transaction([0], 3)
+    found = recording.assess(promise, aborted=has_aborted_input, copied_markers=1)
+    assert found.verdict == verdict and "markers as records" in " ".join([*found.doubts, *found.notes()])

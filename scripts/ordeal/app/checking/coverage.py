@@ -136,7 +136,14 @@ def doubts_of_duplicates(evidence: Evidence, in_sink: bool) -> list[str]:
 def doubts_of_aborted(evidence: Evidence) -> list[str]:
     if not checks.aborted_and_passed(evidence):
         return ["the group reached no aborted input that would have had an output, so dirty reads cannot be detected"]
-    return doubts_of_naming(evidence)
+    return doubts_of_naming(evidence) + copied_markers(evidence)
+
+
+def copied_markers(evidence: Evidence) -> list[str]:
+    """The marker of an aborted input is a dirty read like the input itself, which only exactly-once forbids."""
+    text = f"its client delivers transaction markers as records, and {evidence.copied_markers:,} were copied to the outputs"
+    hint = " (if its inputs never have transactions, add --app-set aborted=false)" * evidence.aborted
+    return [text + hint] * bool(evidence.copied_markers)
 
 
 def doubts_of_order(evidence: Evidence, by_writer: bool) -> list[str]:
@@ -182,7 +189,7 @@ def doubts_of_naming(evidence: Evidence) -> list[str]:
 
 def doubts_of_matching(evidence: Evidence) -> list[str]:
     """Reports outputs that contradict the declaration. They make every guarantee unknown."""
-    doubts = doubts_of_naming(evidence)
+    doubts = doubts_of_naming(evidence) + ([] if any(one.state == "aborted" for one in evidence.inputs) else copied_markers(evidence))
     unwanted = [
         one for one in evidence.visible_inputs for to, (_, most) in enumerate(one.expected) if most == 0 and evidence.count(one, to)
     ]

@@ -167,6 +167,7 @@ class Evidence:
     ordered: bool = True
     infers_order: bool = False  # the user has not asked for order, so the warm-up can refute it
     aborted: bool = True  # whether the plan enables aborted inputs
+    copied_markers: int = 0  # outputs that have the key and the value of a transaction marker; they are not in `outputs`
     settle_s: int = 0
     faults_from_ms: int = 0  # 0 if unknown
     wall_to_monotonic_ns: int = 0

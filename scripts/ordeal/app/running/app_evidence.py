@@ -83,11 +83,7 @@ def describe(evidence: Evidence, instances: Instances, logs: Logs) -> None:
         evidence.notes.append(http_sink.failures(directory))
         evidence.sink_times_ms = http_sink.times_ms(directory)
     evidence.notes += filter(None, [logs.decoder.first_error, *instances.outputs.notes()])
-    if markers := sum(record.is_copied_marker for topic in app.output_topics for record in logs.records[topic]):
-        evidence.doubts.append(
-            f"its client delivers transaction markers as records, and {markers:,} were copied to the outputs "
-            "(if its inputs never have transactions, add --app-set aborted=false)"
-        )
+    evidence.copied_markers = sum(record.is_copied_marker for topic in app.output_topics for record in logs.records[topic])
     if evidence.poisoned:
         evidence.notes.append(f"the inputs included {count(len(evidence.poisoned), 'poison record')}")
     elif app.poison:
