@@ -56,7 +56,12 @@ def test_an_output_that_contradicts_the_inferred_filter_is_unknown():
         (2000, lambda serial: amount(serial) < 19, False, False),  # one agreement too few
         (1999, lambda serial: amount(serial) < 500, False, False),
         (1100, lambda serial: amount(serial) < 500, True, True),
-        (999, lambda serial: amount(serial) < 500, True, False),  # no amount was repeated
+        (999, lambda serial: amount(serial) % 3 == 0, True, False),  # no amount was repeated
+        (100, lambda serial: amount(serial) < 500, True, True),  # but neighbours agree
+        (30, lambda serial: amount(serial) < 500, True, False),
+        (999, lambda serial: amount(serial) // 200 % 2, True, True),
+        (999, lambda serial: amount(serial) // 199 % 2, True, False),  # one range too many
+        (100, lambda serial: serial < 50, True, False),
         (2000, lambda serial: amount(serial) < 500 and serial != 1000, False, False),
         (3000, lambda serial: serial % 7 == 0, True, False),  # a sample
         (3000, lambda serial: serial < 1000, True, False),  # each amount passes once
@@ -65,6 +70,15 @@ def test_an_output_that_contradicts_the_inferred_filter_is_unknown():
 def test_a_rule_needs_repetitions_that_could_have_refuted_it(size, outputs_of, is_last_chance, is_learned):
     counts = {ID(serial): int(outputs_of(serial)) for serial in range(size)}
     assert bool(expectations.learn(App(), counts, is_last_chance)) == is_learned
+
+
+def test_a_threshold_requires_nothing_of_the_amounts_between_the_nearest_that_were_seen():
+    seen = [amount(serial) for serial in range(100)]
+    below, above = max(one for one in seen if one < 500), min(one for one in seen if one >= 500)
+    rule = expectations.learn(App(), {ID(serial): 2 * (amount(serial) >= 500) for serial in range(100)}, True)
+    expect = inputs.expectation(rule.expression)
+    bounds = {amount(serial): expect(inputs.Fields.of(ID(serial), 1), "") for serial in range(1000, 2000)}
+    assert [bounds[one] for one in (below - 1, below, below + 1, above - 1, above + 1)] == [(0, 0), (0, 0), (0, 2), (0, 2), (2, 2)]
 
 
 def test_inputs_that_seem_filtered_but_go_to_another_topic_are_required_there():

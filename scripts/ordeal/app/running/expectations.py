@@ -1,5 +1,6 @@
 """Learns from the warm-up how the number of outputs follows from the content of an input, as it does for a filter."""
 
+import itertools
 import statistics
 from collections import Counter
 from collections.abc import Mapping
@@ -11,18 +12,21 @@ from ordeal.app.recorded.evidence import Evidence, Input
 from ordeal.app.recorded.values import AGREEMENTS_MIN
 
 SAMPLE = 2 * inputs.AMOUNTS  # so that every amount is repeated
+RANGES_MAX = 5
 
 
 class Rule(NamedTuple):
     basis: str
-    counts: list[int]  # by the remainder of an input's serial number
+    counts: list[int | tuple[int, int]]  # by the remainder of an input's serial number; a pair has the bounds
 
     @property
     def expression(self) -> str:
         return f"{self.counts}[id // 1000 % 10**8 % {len(self.counts)}]"
 
     def description(self, topic: str) -> str:
-        shares = (f"{many / len(self.counts):.1%} have {each}" for each, many in sorted(Counter(self.counts).items()))
+        known = Counter(each for each in self.counts if isinstance(each, int))
+        shares = [f"{many / len(self.counts):.1%} have {each}" for each, many in sorted(known.items())]
+        shares += ["and the rest was not seen"] * (known.total() < len(self.counts))
         return f"an input's {self.basis} decides how many outputs it has in {topic} (without faults, {', '.join(shares)})"
 
 
@@ -39,7 +43,19 @@ def learn(app: App, counts: Mapping[int, int], is_last_chance: bool) -> Rule | N
         agreements = sum(many != common for many in counts.values()) - sum(many != common for many in table.values())
         if len(table) == period and agreements >= AGREEMENTS_MIN:
             return Rule(basis, [table[remainder] for remainder in range(period)])
-    return None
+    return _of_ranges(counts, common) if is_last_chance else None
+
+
+def _of_ranges(counts: Mapping[int, int], common: int) -> Rule | None:
+    """A slow application sees few repetitions. But in the order of the amounts, each input can refute a threshold."""
+    seen = sorted({(inputs.Fields.of(number, 1).amount, many) for number, many in counts.items()})
+    ranges = [(many, [amount for amount, _ in some]) for many, some in itertools.groupby(seen, lambda pair: pair[1])]
+    agreements = sum(len(amounts) - 1 for many, amounts in ranges if many != common)
+    if len(dict(seen)) < len(seen) or len(ranges) > RANGES_MAX or agreements < AGREEMENTS_MIN:
+        return None
+    known = {amount: many for many, amounts in ranges for amount in range(amounts[0], amounts[-1] + 1)}
+    amounts = (inputs.Fields.of(inputs.make_id(serial), 1).amount for serial in range(inputs.AMOUNTS))
+    return Rule("amount", [known.get(amount, (0, max(known.values()))) for amount in amounts])
 
 
 def without_startup(evidence: Evidence, sample: list[Input], destinations: list[int], size_min: int) -> list[Input]:
