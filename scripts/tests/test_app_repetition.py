@@ -30,19 +30,20 @@ def episode(fault="Fetch failed with X", **more):
 
 
 @pytest.mark.parametrize(
-    ("again", "is_confirmed", "last_line"),
+    ("again", "is_confirmed", "advice"),
     [
-        (None, False, f"--app-steps {STEP}"),
-        (Repetition(STEP, [LOST]), True, f"--app-steps {STEP}"),
-        (Repetition(STEP, ["app-doubled-output"]), False, "may not be the cause."),
-        (Repetition(STEP, [], "it did not start"), False, f"--app-steps {STEP}"),
-        (Repetition("pause", [LOST]), False, f"--app-steps {STEP}"),
+        (None, False, ""),
+        (Repetition(STEP, [LOST]), True, "led to the same violation"),
+        (Repetition(STEP, ["app-doubled-output"]), False, "it is not confirmed"),
+        (Repetition(STEP, [], "it did not start"), False, "had no result: it did not start"),
+        (Repetition("pause", [LOST]), False, ""),
     ],
 )
-def test_a_suspected_cause_needs_the_same_violation_from_its_step_alone(again, is_confirmed, last_line):
+def test_a_suspected_cause_needs_the_same_violation_from_its_step_alone(again, is_confirmed, advice):
     found = episode(repetition=again)
     assert (found["step"], found["confirmed"], bool(found["cause"])) == (STEP, is_confirmed, is_confirmed)
-    assert any(line.startswith("Cause: ") for line in found["story"]) == is_confirmed and found["story"][-1].endswith(last_line)
+    assert any(line.startswith("Cause: ") for line in found["story"]) == is_confirmed
+    assert advice in found["story"][-2] and found["story"][-2].startswith("Repeat") == bool(advice)
 
 
 @pytest.mark.parametrize(("hit", "is_fact"), [({"app.request": [ID(1)]}, True), ({}, False)])

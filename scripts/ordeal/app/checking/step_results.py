@@ -47,7 +47,7 @@ class StepResults:
             return ["Repeated alone on a new cluster, this step led to the same violation.", command]
         if again.failure:
             return [f"Repeating this step alone had no result: {again.failure}.", command]
-        return ["Repeated alone on a new cluster, this step did not lead to this violation, so it may not be the cause."]
+        return ["Repeated once on a new cluster, this step alone did not lead to this violation, so it is not confirmed.", command]
 
     def rows(self, findings: Mapping[Property, list[Finding]], violated: list[Property]) -> list[Row]:
         found: dict[str, dict[Property, set[int]]] = {run.name: {} for run in self._evidence.steps}
