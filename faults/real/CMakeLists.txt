@@ -1,5 +1,5 @@
 ordeal_library(ordeal_nemesis_lib ordeal_scenario ordeal_wire ordeal_base nlohmann_json::nlohmann_json ${PC_fuse3_LINK_LIBRARIES}
-  ROOMS messages kinds links disks clocks limits)
+  ROOMS messages kinds links disks clocks limits loopback)
 ordeal_program(ordeal-nemesis main.cpp ordeal_nemesis_lib)
 # It is loaded into other people's programs, so it needs only the C library, and gets no sanitizer.
 add_library(ordeal-clock SHARED clocks/preload/preload.cpp)

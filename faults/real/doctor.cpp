@@ -160,7 +160,7 @@ void examine_machines(Examination& examination) {
 
 // Each thing stands on the ones before it, so the first failure ends the chain.
 void examine_network(Examination& examination) {
-  const std::string costs = "trials on real processes cannot run; simulations still work";
+  const std::string costs = "trials run only on loopback, without the faults of disks and packets";
   const Status netns = enter_new_netns();
   examination.record("network namespaces", netns, costs);
   if (!netns) return;

@@ -5,7 +5,6 @@
 // per receiving host, and is rolled back on all hosts if one of them fails.
 #pragma once
 
-#include <compare>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -14,31 +13,24 @@
 #include <vector>
 
 #include "broker/base/result.h"
+#include "faults/real/link_filter.h"
 #include "faults/real/nftables.h"
 #include "faults/real/switch.h"
 
 namespace ordeal::nemesis {
 
-// Frames from one bridge port to another. `port` 0: every frame; else only TCP and UDP with that port at either end.
-struct PortCut {
-  std::string from;
-  std::string to;
-  std::uint16_t port = 0;
-  auto operator<=>(const PortCut&) const = default;
-};
-
-class Firewall {
+class Firewall final : public LinkFilter {
  public:
   // The calling thread must be in the switch's network namespace. The bridge is preferred, unless the environment
   // variable ORDEAL_FIREWALL is `bridge` or `hosts`.
   static Result<std::unique_ptr<Firewall>> create(const std::vector<Host>& hosts);
 
   const Status& on_bridge() const { return on_bridge_; }  // or the reason why the rules are in the hosts
-  const char* placement() const { return on_bridge_ ? "bridge" : "hosts"; }
+  const char* placement() const override { return on_bridge_ ? "bridge" : "hosts"; }
 
-  Status set(const std::set<PortCut>& cuts);  // exactly these from now on; after an error nothing has changed
-  const std::set<PortCut>& cuts() const { return cuts_; }
-  Result<std::map<PortCut, std::uint64_t>> dropped();  // frames dropped so far by each cut now in force
+  Status set(const std::set<PortCut>& cuts) override;
+  const std::set<PortCut>& cuts() const override { return cuts_; }
+  Result<std::map<PortCut, std::uint64_t>> dropped() override;
 
  private:
   struct Endpoint {

@@ -23,6 +23,7 @@ constexpr int kFailed = 3;
 constexpr int kUsage = 64;
 constexpr const char* kHelp =
     R"(ordeal-nemesis                      read JSON commands on stdin and respond on stdout (docs/formats/nemesis.md)
+ordeal-nemesis --loopback           do the same without namespaces or privileges
 ordeal-nemesis --doctor [--json]    check what this machine supports, and the consequence of each missing feature
 ordeal-nemesis --verbs              list the faults that can be injected into real processes
 ordeal-nemesis --faults             print all faults as a Markdown table
@@ -132,6 +133,10 @@ int list_unsupported() {
       if (!why.empty()) reasons[kind.name] = why;
     }
   }
+  for (const plan::FaultKind& kind : plan::kFaultKinds) {
+    const std::string_view why = nemesis::why_not_on_loopback(kind.verb, kind.facility);
+    if (!why.empty()) out["loopback"][kind.name] = why;
+  }
   print_json(out);
   return 0;
 }
@@ -159,9 +164,18 @@ int doctor(bool as_json) {
   return report["able"] ? 0 : kFailed;
 }
 
-int control() {
+// There is no PID namespace, so the nemesis adopts whatever has escaped its supervisor, and kills it at the end.
+int control_without_namespaces() {
+  nemesis::raise_file_limit();
+  ::prctl(PR_SET_CHILD_SUBREAPER, 1);
+  const int code = nemesis::Nemesis(0, 1, nemesis::Privileges::none).run();
+  return nemesis::kill_tree([] { return nemesis::descendants_of(nemesis::own_proc_pid()); }) ? code : kFailed;
+}
+
+int control(bool on_loopback) {
   ::signal(SIGPIPE, SIG_IGN);
   ::signal(SIGINT, SIG_IGN);  // a ^C in the terminal is for whoever started us; it then closes our input
+  if (on_loopback) return control_without_namespaces();
   const auto rootless = nemesis::become_root();
   // The reaper first: it must not keep the trial's networks alive while the kernel tears its processes down.
   const auto reaper = rootless ? nemesis::start_reaper() : Result<pid_t>(fail(rootless.error()));
@@ -170,19 +184,20 @@ int control() {
     fmt::print(stderr, "ordeal-nemesis: {}\n", reaper.error().text);
     return kFailed;
   }
-  return nemesis::Nemesis(0, 1, *rootless).run();
+  return nemesis::Nemesis(0, 1, *rootless ? nemesis::Privileges::user_namespace : nemesis::Privileges::root).run();
 }
 
 }  // namespace
 
 int main(int argc, char** argv) {
-  if (argc == 1) return control();
+  if (argc == 1) return control(false);
   bool help = false, examine = false, json = false, verbs = false, faults = false, plans = false, watched = false;
-  bool unsupported = false;
+  bool unsupported = false, loopback = false;
   std::string show, check, read, origin, scenario, draw, time, proxy;
   std::optional<std::uint64_t> seed;
   const auto words = cli::parse(argc, argv, {
       cli::flag("-h,--help", help),
+      cli::flag("--loopback", loopback),
       cli::flag("--doctor", examine),
       cli::flag("--json", json),
       cli::flag("--verbs", verbs),
@@ -202,6 +217,7 @@ int main(int argc, char** argv) {
   });
   if (help) return fmt::print("{}", kHelp), 0;
   if (!words) return usage(words.error().text);
+  if (loopback) return control(true);
   if (examine) return doctor(json);
   if (!proxy.empty()) return refuse(nemesis::run_standalone_proxy(proxy));
   if (faults) return list_faults();

@@ -40,7 +40,8 @@ constexpr Duration kTracePoll = 5ms;
 constexpr std::size_t kLineMax = 16 << 20;
 }  // namespace
 
-Nemesis::Nemesis(int input, int output, bool rootless) : input_(input), rootless_(rootless), journal_(output) {}
+Nemesis::Nemesis(int input, int output, Privileges privileges)
+    : input_(input), privileges_(privileges), rootless_(privileges != Privileges::root), journal_(output) {}
 
 int Nemesis::run() {
   journal_.event("nemesis.start", {{"pid", ::getpid()}, {"rootless", rootless_}, {"version", ORDEAL_VERSION}});
@@ -155,14 +156,17 @@ void Nemesis::setup(const json& command, const json& re) {
   if (world_.built()) return journal_.refuse(re, "`setup` was already called");
   const Instant start = now();
   const std::string network = command.value("network", "own");
-  if (network != "own" && network != "caller") {
-    return journal_.refuse(re, "`network` must be own or caller, not '" + network + "'");
+  if (network != "own" && network != "caller" && network != "loopback") {
+    return journal_.refuse(re, "`network` must be own, loopback or caller, not '" + network + "'");
   }
-  const bool own = network == "own";
+  const bool own = network == "own", on_loopback = network == "loopback";
+  if (on_loopback ? privileges_ != Privileges::none : own && privileges_ == Privileges::none) {
+    return journal_.refuse(re, "the nemesis must be started with --loopback for that network, and without it for its own");
+  }
   const auto hosts = [&](const char* key) {
     World::Hosts list;
     for (const json& host : command.value(key, json::array())) {
-      list.push_back({host.at("id"), own ? host.at("ip").get<std::string>() : "", host.value("netns", ""),
+      list.push_back({host.at("id"), own || on_loopback ? host.at("ip").get<std::string>() : "", host.value("netns", ""),
                       place_of(host.value("stands_for", ""))});
     }
     return list;
@@ -187,7 +191,7 @@ void Nemesis::setup(const json& command, const json& re) {
     if (!to) return journal_.refuse(re, "`to` of an IPv6 alias must be an IPv4 address and a port");
     ipv6_aliases.push_back({alias.at("address"), alias.at("port"), *to});
   }
-  if (!own && !nodes.empty()) return journal_.refuse(re, "`nodes` requires a network that the nemesis creates");
+  if (!own && !on_loopback && !nodes.empty()) return journal_.refuse(re, "`nodes` requires a network that the nemesis creates");
   const bool own_control = command.contains("congestion_control");
   if (!own && own_control) return journal_.refuse(re,
       "`congestion_control` requires a network that the nemesis creates");
@@ -220,7 +224,9 @@ void Nemesis::setup(const json& command, const json& re) {
   if (const std::string path = command.value("faults", ""); !path.empty()) {
     if (const Status opened = journal_.open_file(path); !opened) return journal_.refuse(re, opened.error().text);
   }
-  Status ready = own ? world_.build(nodes, hosts("clients"), profile, aliases) : world_.stay_outside(hosts("clients"));
+  Status ready = own           ? world_.build(nodes, hosts("clients"), profile, aliases)
+                 : on_loopback ? build_on_loopback(command, nodes, hosts("clients"), aliases)
+                               : world_.stay_outside(hosts("clients"));
   if (ready && own) ready = world_.add_ipv6_aliases(ipv6_aliases);
   if (ready && own_control) ready = world_.network().use_congestion_control(congestion_control_);
   if (ready && command.contains("hosts_file")) ready = replace_hosts_file(command["hosts_file"]);
@@ -257,6 +263,8 @@ Status Nemesis::equip(const json& command) {
     const bool supported = world_.delegated.contains(verb) || world_.permitted.contains(verb) ||
                            plan::why_unsupported(facility, world_.hosting()).empty();
     if (!supported) continue;  // the plan is refused when it starts
+    const bool is_of_proxy = facility == plan::Facility::message_proxy || facility == plan::Facility::link_engine;
+    if (world_.loopback() != nullptr && (is_of_proxy || !why_not_on_loopback(verb, facility).empty())) continue;
     const Status installed = facility == plan::Facility::message_proxy
                                  ? start_message_proxy(command)
                                  : world_.equipment.install(facility, command, world_.network());
@@ -265,13 +273,29 @@ Status Nemesis::equip(const json& command) {
   return {};
 }
 
-Status Nemesis::start_message_proxy(const json& command) {
+Result<sim::Protocol> Nemesis::controllers_protocol(const json& command) const {
   const std::string controllers = command.value("controllers", "ordeal");
-  if (world_.view.zookeeper) return world_.carry_messages(sim::Protocol::none);
+  if (world_.view.zookeeper) return sim::Protocol::none;
   if (controllers != "ordeal" && controllers != "kafka") {
     return fail(Errc::invalid_argument, "`controllers` must be ordeal, kafka or zookeeper, not '" + controllers + "'");
   }
-  return world_.carry_messages(controllers == "kafka" ? sim::Protocol::kafka : sim::Protocol::control);
+  return controllers == "kafka" ? sim::Protocol::kafka : sim::Protocol::control;
+}
+
+Status Nemesis::start_message_proxy(const json& command) {
+  const auto controllers = controllers_protocol(command);
+  return controllers ? world_.carry_messages(*controllers) : Status(fail(controllers.error()));
+}
+
+Status Nemesis::build_on_loopback(const json& command, const World::Hosts& nodes, const World::Hosts& clients,
+                                  const std::map<Place, Place>& aliases) {
+  const auto controllers = controllers_protocol(command);
+  if (!controllers) return fail(controllers.error());
+  LoopbackSetup setup{.first_port = command.at("first_port"), .controllers = *controllers, .aliases = {}, .services = {}};
+  setup.services = command.value("service_ports", setup.services);
+  if (command.value("secured", false)) setup.brokers = setup.controllers = sim::Protocol::none;
+  for (const auto& [dialled, meant] : aliases) setup.aliases.push_back(dialled);
+  return world_.build_on_loopback(nodes, clients, setup);
 }
 
 void Nemesis::matrix(const json& re) {

@@ -22,11 +22,13 @@ namespace ordeal::nemesis {
 // A plan given as an object, as YAML text, or by the name of a built-in one.
 Result<plan::Plan> plan_of(const nlohmann::json& value);
 
+enum class Privileges : std::uint8_t { root, user_namespace, none };
+
 class Nemesis {
  public:
   // Call with the reaper running; `setup` decides whether the caller's network namespace is left. `rootless`: inside a
   // user namespace of our own.
-  Nemesis(int input, int output, bool rootless);
+  Nemesis(int input, int output, Privileges privileges);
 
   int run();  // until shutdown or end of input; returns the exit code
 
@@ -38,6 +40,9 @@ class Nemesis {
 
   void setup(const json& command, const json& re);
   Status equip(const json& command);
+  Result<sim::Protocol> controllers_protocol(const nlohmann::json& command) const;
+  Status build_on_loopback(const nlohmann::json& command, const World::Hosts& nodes, const World::Hosts& clients,
+                           const std::map<Place, Place>& aliases);
   Status start_message_proxy(const json& command);
   void spawn(const json& command, const json& re);
   void stop_process(const json& command, const json& re);
@@ -68,6 +73,7 @@ class Nemesis {
   json environment() const;
 
   int input_;
+  Privileges privileges_;
   bool rootless_;
   std::string pending_input_;
   Loop loop_;

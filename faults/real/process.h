@@ -40,6 +40,7 @@ class Process {
   static Result<Process> spawn(const SpawnSpec& spec, int netns);
 
   pid_t pid() const { return shared_->first_process; }
+  pid_t supervisor() const { return shared_->supervisor; }
   int pidfd() const { return pidfd_.get(); }  // readable once every process has ended
   bool running() const { return !exit_; }
   ProcessTree tree() const;  // its processes now, or those that a launcher has started elsewhere

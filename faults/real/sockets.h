@@ -3,6 +3,7 @@
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 
 #include <cerrno>
@@ -35,6 +36,14 @@ inline sockaddr_storage stored_address(Place place) {
   return stored;
 }
 
+// Each connection takes two descriptors of a proxy.
+inline void raise_file_limit() {
+  if (rlimit files{}; ::getrlimit(RLIMIT_NOFILE, &files) == 0) {
+    files.rlim_cur = files.rlim_max;
+    ::setrlimit(RLIMIT_NOFILE, &files);
+  }
+}
+
 inline bool would_wait() { return errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR; }
 
 // From now on closing it is a reset to the other side.
@@ -52,6 +61,8 @@ inline void send_at_once(const Fd& socket) {
 inline Fd listen_at(Place place) {
   Fd listener(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   const sockaddr_in at = socket_address(place);
+  const int on = 1;  // so that it can listen again while its earlier connections are closing
+  if (listener) ::setsockopt(listener.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
   if (listener && (::bind(listener.get(), reinterpret_cast<const sockaddr*>(&at), sizeof at) != 0 ||
                    ::listen(listener.get(), SOMAXCONN) != 0)) {
     listener.close();

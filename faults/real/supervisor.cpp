@@ -14,24 +14,28 @@ namespace ordeal::nemesis {
 
 namespace {
 
-// Returns when the caller has no child left.
-ExitStatus reap_program(const Supervision& shared, Lifetime lifetime, pid_t first) {
+int orphaned_signal() { return SIGRTMAX - 1; }  // programs send the usual signals to their parent
+
+// Returns when the caller has no child left. If the nemesis dies, the program is killed.
+ExitStatus reap_program(Supervision& shared, Lifetime lifetime, pid_t first) {
   ProgramExit program(lifetime);
-  bool block = true;
+  sigset_t awaited;
+  ::sigemptyset(&awaited);
+  ::sigaddset(&awaited, SIGCHLD);
+  ::sigaddset(&awaited, orphaned_signal());
   while (true) {
     siginfo_t info{};
-    if (::waitid(P_ALL, 0, &info, WEXITED | __WALL | (block ? 0 : WNOHANG)) != 0) {
-      if (errno == ECHILD) return program.status();
-      continue;
-    }
-    block = info.si_pid == 0;
+    if (::waitid(P_ALL, 0, &info, WEXITED | __WALL | WNOHANG) != 0 && errno == ECHILD) return program.status();
     if (info.si_pid != 0) {
       program.observe(info.si_pid == first, ExitStatus::of(info), shared.stop_signal);
       if (info.si_pid == first) first = 0;  // its pid may be reused
-    } else if (program.over() || shared.stop_signal == SIGKILL) {
+      continue;
+    }
+    if (program.over() || shared.stop_signal == SIGKILL) {
       // A process that cannot be killed keeps the supervisor alive, and the nemesis then reports that it is not dead.
       std::ignore = kill_tree([&shared] { return descendants_of(shared.supervisor); });
     }
+    if (::sigwaitinfo(&awaited, nullptr) == orphaned_signal()) shared.stop_signal = SIGKILL;
   }
 }
 
@@ -76,7 +80,8 @@ void supervise(Supervision& shared, Lifetime lifetime, const std::function<void(
   sigset_t all;
   ::sigfillset(&all);
   ::sigprocmask(SIG_SETMASK, &all, nullptr);  // programs send signals to their parent, to announce that they are ready
-  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+  ::prctl(PR_SET_PDEATHSIG, orphaned_signal());
+  ::setpgid(0, 0);  // it must outlive a kill of the nemesis's process group
   ::prctl(PR_SET_NAME, "ordeal-parent");
   if (::prctl(PR_SET_CHILD_SUBREAPER, 1) != 0) give_up("becoming a subreaper");
   shared.supervisor = own_proc_pid();

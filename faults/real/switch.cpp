@@ -89,6 +89,22 @@ Status Switch::use_congestion_control(const std::string& algorithm) const {
   return {};
 }
 
+Result<Switch> Switch::on_loopback(const std::vector<HostSpec>& hosts) {
+  if (hosts.empty()) return fail(Errc::invalid_argument, "there is no host");
+  std::vector<HostSpec> all = hosts;
+  all.insert(all.begin(), {kHarness, hosts[0].ip.substr(0, hosts[0].ip.rfind('.')) + ".1", {}, {}});
+  Switch result;
+  for (const HostSpec& spec : all) {
+    Host& host = result.hosts_.emplace_back();
+    host.id = host.port = spec.id;
+    host.ip = spec.ip;
+    host.stands_for = spec.stands_for;
+    if (::inet_pton(AF_INET, spec.ip.c_str(), &host.address) != 1 || !spec.ip.starts_with("127."))
+      return fail(Errc::invalid_argument, fmt::format("host {}: '{}' is not a loopback address", spec.id, spec.ip));
+  }
+  return result;
+}
+
 Switch Switch::names_only(const std::vector<HostSpec>& hosts) {
   Switch result;
   result.hosts_.emplace_back().id = kHarness;

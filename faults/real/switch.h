@@ -52,6 +52,9 @@ class Switch {
   // Names for clients that use the caller's network as it is: no bridge, nothing that could be cut or probed.
   static Switch names_only(const std::vector<HostSpec>& hosts);
 
+  // Hosts that have addresses on loopback, in one subnet. The harness gets its first address.
+  static Result<Switch> on_loopback(const std::vector<HostSpec>& hosts);
+
   // For connections between hosts, instead of the machine's.
   Status use_congestion_control(const std::string& algorithm) const;
 

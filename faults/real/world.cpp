@@ -64,6 +64,7 @@ plan::Hosting World::hosting() const {
 bool World::has(plan::Facility facility) const {
   using enum plan::Facility;
   if (facility == message_proxy) return messages_ != nullptr;
+  if (facility == link_engine && loopback_ != nullptr) return true;
   if (facility == admin) return !mover.empty();
   return facility == signals || facility == firewall || facility == brokers || equipment.has(facility);
 }
@@ -82,6 +83,7 @@ Status World::can_do(const plan::Plan& plan) const {
     if (plan::kind_of(verb).facility == plan::Facility::delegate && !delegated.contains(verb))
       return fail(Errc::unsupported, fmt::format("{} needs to be in `delegated` of `setup`", plan::verb_name(verb)));
   }
+  if (loopback_ != nullptr) ORDEAL_TRY(check_on_loopback(plan));
   for (const auto& [facility, verb] : plan::facilities_of(plan)) {
     if (delegated.contains(verb)) continue;
     if (const std::string_view why = plan::why_unsupported(facility, hosting()); !why.empty() && !permitted.contains(verb)) {
@@ -158,6 +160,15 @@ Status World::build(const Hosts& nodes, const Hosts& clients, TcpProfile profile
   if (!prober) return fail(prober.error());
   firewall_ = std::move(*firewall);
   prober_ = std::make_unique<Prober>(std::move(*prober));
+  add_to_view(nodes, clients);
+  const ProbeReport report = probe(2s);
+  if (!report.as_expected) return fail(Errc::io, "the new network does not work: " + report.evidence);
+  if (relay_ || !aliases.empty()) ORDEAL_TRY(lead_outside(std::move(aliases)));
+  built_ = true;
+  return {};
+}
+
+void World::add_to_view(const Hosts& nodes, const Hosts& clients) {
   for (const HostSpec& node : nodes) {
     if (!view.metadata.contains(node.id)) view.nodes.push_back(node.id);
     if (owns_brokers()) view.killed.insert(node.id);  // until it is started
@@ -166,11 +177,30 @@ Status World::build(const Hosts& nodes, const Hosts& clients, TcpProfile profile
     if (client.stands_for) view.services.insert(client.id);
     if (!view.services.contains(client.id)) view.clients.push_back(client.id);
   }
-  const ProbeReport report = probe(2s);
-  if (!report.as_expected) return fail(Errc::io, "the new network does not work: " + report.evidence);
-  if (relay_ || !aliases.empty()) ORDEAL_TRY(lead_outside(std::move(aliases)));
+}
+
+Status World::build_on_loopback(const Hosts& nodes, const Hosts& clients, const LoopbackSetup& setup) {
+  ORDEAL_TRY(check_names(nodes, 'n'));
+  ORDEAL_TRY(check_names(clients, 'c'));
+  Hosts all = nodes;
+  all.insert(all.end(), clients.begin(), clients.end());
+  auto network = Switch::on_loopback(all);
+  if (!network) return fail(network.error());
+  network_ = std::move(*network);
+  auto links = std::make_unique<LoopbackNetwork>(network_);
+  ORDEAL_TRY(watch_proxy(links->start_proxy(setup)));
+  for (const HostSpec& node : nodes) ORDEAL_TRY(links->set_listening(node.id, false));
+  loopback_ = links.get();
+  firewall_ = std::move(links);
+  add_to_view(nodes, clients);
   built_ = true;
   return {};
+}
+
+Result<Process> World::spawn_on(const Host& host, const SpawnSpec& spec, int netns) {
+  auto process = Process::spawn(spec, netns);
+  if (process && loopback_ != nullptr) ORDEAL_TRY(loopback_->add_process(host.id, process->supervisor()));
+  return process;
 }
 
 ProbeReport World::probe(Duration patience) {
@@ -184,7 +214,7 @@ ProbeReport World::probe(Duration patience) {
     cut.port = kProbePorts[probe_class];
     return !cuts.contains(cut);
   };
-  return prober_->measure(expected, patience);
+  return loopback_ != nullptr ? loopback_->measure(expected) : prober_->measure(expected, patience);
 }
 
 Result<Managed*> World::add(Managed managed) {
@@ -216,7 +246,8 @@ Status World::start(Managed& managed) {
   struct stat log {};
   managed.log_start = ::stat(managed.spec.stdout_path.c_str(), &log) == 0 ? log.st_size : 0;
   managed.started = now();
-  auto process = Process::spawn(managed.spec, managed.launcher ? outside_.get() : host->netns.get());
+  if (loopback_ != nullptr && managed.is_server()) ORDEAL_TRY(loopback_->set_listening(managed.host, true));
+  auto process = spawn_on(*host, managed.spec, managed.launcher ? outside_.get() : host->netns.get());
   if (!process) return fail(process.error());
   managed.process.emplace(std::move(*process));
   ++managed.incarnation;
@@ -260,6 +291,7 @@ void World::ended(Managed& managed) {
     journal_.event("supervisor.gone", {{"id", managed.id}});
     loop_.stop();
   }
+  if (loopback_ != nullptr && managed.is_server()) (void)loopback_->set_listening(managed.host, false);  // a dead proxy is an event
   const bool gave_up = status.signal == 0 && status.code < 128;  // a wrapper or container reports a signal as a higher code
   managed.startup_was_hit = managed.node && !managed.expecting_exit && gave_up && has_fault_hit_startup(managed);
   managed.harmed |= managed.startup_was_hit;

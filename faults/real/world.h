@@ -16,6 +16,7 @@
 #include "faults/real/ipv6_alias.h"
 #include "faults/real/journal.h"
 #include "faults/real/loop.h"
+#include "faults/real/loopback/network.h"
 #include "faults/real/messages/message_faults.h"
 #include "faults/real/prober.h"
 #include "faults/real/process.h"
@@ -53,6 +54,7 @@ struct Managed {
   bool serving = false;  // this incarnation's port was seen open
   std::vector<std::function<void(const ExitStatus&)>> exit_waiters;
 
+  bool is_server() const { return node || service; }
   bool running() const { return process && process->running(); }
   Process& current() { return process.value(); }
   std::vector<pid_t> pids() const { return process ? process->acting() : std::vector<pid_t>(); }
@@ -77,6 +79,9 @@ class World {
   Status add_ipv6_aliases(const std::vector<Ipv6Alias>& aliases);  // right after build()
   // Right after build(), for trials with faults on single messages. `controllers`: what their listener speaks.
   Status carry_messages(sim::Protocol controllers);
+  // Instead of build() and carry_messages(), where there are no namespaces.
+  Status build_on_loopback(const Hosts& nodes, const Hosts& clients, const LoopbackSetup& setup);
+  const LoopbackNetwork* loopback() const { return loopback_; }  // nullptr unless that was called
   // No network of ours: clients run in the caller's, the brokers are somebody else's.
   Status stay_outside(const Hosts& clients);
   bool built() const { return built_; }
@@ -98,8 +103,8 @@ class World {
   Status redirect_relay(const std::string& host, const std::string& address, std::uint16_t port);
   std::map<std::string, std::int32_t> partitions;  // by topic: the count that partition.add may reach
   const Switch& network() const { return network_; }
-  Firewall& firewall() { return *firewall_; }
-  const Firewall& firewall() const { return *firewall_; }
+  LinkFilter& firewall() { return *firewall_; }
+  const LinkFilter& firewall() const { return *firewall_; }
   MessageFaults* messages() { return messages_.get(); }  // nullptr unless carry_messages() was called
   std::function<void(const nlohmann::json&)> on_message;  // what that tells
   std::function<bool(const Managed&)> has_fault_hit_startup = [](const Managed&) { return false; };
@@ -141,6 +146,9 @@ class World {
  private:
   struct PortWait;
   bool has(plan::Facility facility) const;
+  void add_to_view(const Hosts& nodes, const Hosts& clients);
+  Status watch_proxy(Result<std::unique_ptr<MessageFaults>> started);
+  Result<Process> spawn_on(const Host& host, const SpawnSpec& spec, int netns);
   void ended(Managed& managed);
   void update_view(const Managed& managed);
   void poll_port(const std::shared_ptr<PortWait>& wait);
@@ -153,7 +161,8 @@ class World {
   bool brokers_elsewhere_ = false;
   Fd outside_;  // where launchers run: the namespace we were started in
   Switch network_;
-  std::unique_ptr<Firewall> firewall_;
+  std::unique_ptr<LinkFilter> firewall_;
+  LoopbackNetwork* loopback_ = nullptr;  // the firewall, if it is one
   std::unique_ptr<Prober> prober_;
   std::optional<Relay> relay_;
   std::optional<Relay> ipv6_relay_;

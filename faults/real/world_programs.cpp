@@ -20,7 +20,7 @@ Status World::run(SpawnSpec spec, const std::string& host, const std::string& in
   spec.stdin_fd = given.get();
   spec.stdout_fd = output->get();
   spec.stderr_fd = errors->get();
-  auto spawned = Process::spawn(spec, place->netns.get());
+  auto spawned = spawn_on(*place, spec, place->netns.get());
   if (!spawned) return fail(spawned.error());
   const auto process = std::make_shared<Process>(std::move(*spawned));
   const auto late = std::make_shared<bool>(false);

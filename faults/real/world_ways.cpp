@@ -28,7 +28,10 @@ Status try_path(const Host& from, Place to) {
 }  // namespace
 
 Status World::carry_messages(sim::Protocol controllers) {
-  auto started = MessageFaults::start(network_.hosts(), controllers);
+  return watch_proxy(MessageFaults::start(network_.hosts(), controllers));
+}
+
+Status World::watch_proxy(Result<std::unique_ptr<MessageFaults>> started) {
   if (!started) return fail(started.error());
   messages_ = std::move(*started);
   loop_.watch(messages_->told().get(), [this] {

@@ -1,42 +1,41 @@
 """The files of a trial before it starts: addresses, one server.properties a broker, one workload.json a client host.
 
 Node i is 10.77.0.(10+i), metadata node i (91 and up) is 10.77.0.i, client host j is 10.77.0.(100+j), the harness is 10.77.0.1, all inside the trial's own network
-namespaces, so any number of trials share these addresses.
+namespaces, so any number of trials share these addresses. A trial on loopback has others (Spec.addresses).
 """
 
 import json
 from pathlib import Path
 
-from ordeal.config import clients, workloads
+from ordeal.config import addresses, clients, workloads
+from ordeal.config.addresses import CLIENT, CONTROLLER, LISTENERS, Addresses
 from ordeal.config.spec import PAGE_CACHE, Spec
 
 CLIENT_PORT, REPLICATION_PORT, CONTROLLER_PORT = 9092, 9093, 9094
 SLACK_S = 600  # clients stop when they are told to; this is for a harness that died
 VOTERS_MAX = 5  # of the metadata quorum; further nodes follow it as observers
-FIRST_METADATA_NODE = 91  # the id of the first ZooKeeper server or dedicated controller
+FIRST_METADATA_NODE = addresses.FIRST_METADATA_NODE
 PROCESSES_PER_HOST = 1000  # process numbers of client host j start at j * 1000
 PROCESSES_PER_PART = 50  # ... and of the n-th workload beside others so much later
 
 
 def node_address(node: int) -> str:
-    return f"10.77.0.{node if node >= FIRST_METADATA_NODE else 10 + node}"
+    return Addresses().node(node)
 
 
 def client_address(host: int) -> str:
-    return f"10.77.0.{100 + host}"
+    return Addresses().client(host)
 
 
 def bootstrap(spec: Spec) -> str:
-    return ",".join(f"{node_address(n)}:{CLIENT_PORT}" for n in range(1, spec.nodes + 1))
+    return ",".join(spec.addresses.advertised(n, CLIENT) for n in range(1, spec.nodes + 1))
 
 
 def node_properties(spec: Spec, node: int, folder: Path) -> dict:
-    address = node_address(node)
-    voters = ",".join(f"{n}@{node_address(n)}:{CONTROLLER_PORT}" for n in range(1, min(spec.nodes, VOTERS_MAX) + 1))
+    voters = ",".join(f"{n}@{spec.addresses.advertised(n, CONTROLLER)}" for n in range(1, min(spec.nodes, VOTERS_MAX) + 1))
     properties = {
         "node.id": node, "cluster.id": spec.name, "broker.rack": f"r{node}",
-        "listeners": f"CLIENT://{address}:{CLIENT_PORT},REPLICATION://{address}:{REPLICATION_PORT},"
-                     f"CONTROLLER://{address}:{CONTROLLER_PORT}",
+        **spec.addresses.listeners(node, LISTENERS),
         "controller.quorum.voters": voters, "log.dirs": folder / "data", "num.partitions": spec.partitions,
         "default.replication.factor": spec.rf, "min.insync.replicas": spec.min_isr,
         "log.flush.interval.messages": "1" if spec.durability == "fsync" else PAGE_CACHE,

@@ -1,6 +1,7 @@
 #include "faults/real/kinds/kinds.h"
 
 #include "broker/base/check.h"
+#include "faults/real/injector.h"
 
 namespace ordeal::nemesis {
 
@@ -36,6 +37,7 @@ std::unique_ptr<Fault> make_fault(const plan::Step& step, Injector& injector) {
                                                       {clients_pause, make_clients_pause}};
   const plan::Facility facility = plan::facility_of(step.verb, step.params);
   if (facility == plan::Facility::file_calls && step.verb != node_crash) return make_file_fault(injector);
+  if (step.verb == net_delay && injector.world().loopback() != nullptr) return make_proxy_delay(injector);
   if (kinds.contains(step.verb)) return kinds.at(step.verb)(injector);
   if (facility == plan::Facility::delegate) return make_delegated(injector);
   if (facility == plan::Facility::clocks) return make_clock_fault(injector);

@@ -14,6 +14,9 @@ void LinkFault::begin() {
     if (sender->stands_for && receiver->stands_for && !is_delegated()) {
       return missed(fmt::format("the link {} -> {} is between two external hosts", from, to));
     }
+    if (world().loopback() != nullptr && (sender->stands_for || receiver->stands_for)) {
+      return missed(fmt::format("without network namespaces, the link {} -> {} does not pass the proxy", from, to));
+    }
   }
   begin_on_links();
 }
@@ -33,6 +36,7 @@ std::set<PortCut> LinkFault::cuts_of(const plan::Resolution& links) const {
 }
 
 Result<int> LinkFault::destroy_sockets(bool both_ends) const {
+  if (world().loopback() != nullptr) return world().loopback()->reset(cuts_of(resolution), both_ends);
   std::map<std::string, std::set<std::uint32_t>> peers;
   std::map<std::string, std::set<Place>> places;
   const auto add_peer = [&](const std::string& of, const Host& peer) {

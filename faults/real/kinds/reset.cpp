@@ -22,6 +22,7 @@ class Reset final : public LinkFault {
 
  private:
   void begin_on_links() override {
+    if (step.params.one_in > 0 && !world().equipment.links) return missed("`one_in` needs network namespaces");
     invoke();
     const Result<int> destroyed = destroy_sockets(true);
     if (!destroyed) return failed(destroyed.error().text);

@@ -4,17 +4,18 @@
 #include <sys/un.h>
 
 #include <algorithm>
-#include <array>
 #include <fstream>
 #include <memory>
 
 #include "broker/base/check.h"
 #include "broker/base/json.h"
 #include "faults/real/clock.h"
-#include "faults/real/messages/conversation.h"
-#include "faults/real/messages/fetch_tap.h"
+#include "faults/real/loopback/admission.h"
+#include "faults/real/loopback/orders.h"
 #include "faults/real/messages/inspector.h"
+#include "faults/real/messages/session.h"
 #include "faults/real/netns.h"
+#include "faults/real/switch.h"
 
 namespace ordeal::nemesis {
 
@@ -22,115 +23,30 @@ using nlohmann::json;
 
 namespace {
 
-constexpr int kRounds = 8;  // reads and writes of one connection before the others have their turn
 constexpr std::size_t kOrderMax = 64 << 10;
-
-class Session {
- public:
-  Session(Fd client, Fd broker, const std::string& from, const Door& door, MessageRules& rules,
-          std::optional<FetchTap> tap)
-      : sockets_{std::move(client), std::move(broker)},
-        talk_(from, door.node, door.protocol, rules, door.broker.port),
-        tap_(std::move(tap)) {}
-
-  pollfd polled(Side side, Instant now) const {
-    const bool of_broker = side == Side::broker;
-    if (connecting_) return {of_broker ? socket(side).get() : -1, POLLOUT, 0};
-    if (told(side) && talk_.has_ended(side)) return {-1, 0, 0};  // nothing but its hang-up could be heard
-    const int events = (talk_.hears(side) ? POLLIN : 0) | (talk_.ready(side, now).empty() ? 0 : POLLOUT);
-    return {socket(side).get(), static_cast<short>(events), 0};
-  }
-
-  // Moves what can be moved. `events`: what poll said of both.
-  void advance(short client, short broker, Instant now) {
-    if (connecting_) {
-      if (broker == 0) return;
-      connecting_ = false;
-      if (connect_error(socket(Side::broker)) != 0) talk_.gone(Side::broker, now);
-    }
-    if (client != 0) read(Side::client, now);
-    if (broker != 0) read(Side::broker, now);
-    write(Side::broker, now);
-    write(Side::client, now);
-  }
-
-  Conversation& conversation() { return talk_; }
-  Instant next(Instant now) const { return talk_.next(now); }
-
-  // Both ends know; or neither needs to.
-  bool over() {
-    if (talk_.broken()) {
-      for (const Fd& each : sockets_) {
-        if (each) reset_on_close(each);
-      }
-      return true;
-    }
-    return told_[0] && told_[1];
-  }
-
- private:
-  const Fd& socket(Side side) const { return sockets_[static_cast<std::size_t>(side)]; }
-  bool told(Side side) const { return told_[static_cast<std::size_t>(side)]; }
-
-  void drop(Side side, Instant now) {
-    talk_.gone(side, now);
-    sockets_[static_cast<std::size_t>(side)].close();
-    told_[static_cast<std::size_t>(side)] = true;
-  }
-
-  void read(Side side, Instant now) {
-    static std::array<std::uint8_t, 64 << 10> buffer;
-    for (int round = 0; round < kRounds && socket(side) && talk_.hears(side); ++round) {
-      const ssize_t got = ::recv(socket(side).get(), buffer.data(), buffer.size(), 0);
-      if (got < 0 && would_wait()) return;
-      if (got < 0) return drop(side, now);
-      if (got == 0) return talk_.ended(side, now);
-      const ByteView bytes = ByteView(buffer).first(static_cast<std::size_t>(got));
-      if (tap_) tap_->received(side, bytes, nemesis::now());
-      talk_.received(side, bytes, now);
-    }
-    // Of a side that is not listened to only a reset can be seen.
-    if (socket(side) && !talk_.hears(side) && connect_error(socket(side)) != 0) drop(side, now);
-  }
-
-  void write(Side side, Instant now) {
-    for (int round = 0; round < kRounds && socket(side); ++round) {
-      const ByteView ready = talk_.ready(side, now);
-      if (ready.empty()) break;
-      const ssize_t put = ::send(socket(side).get(), ready.data(), ready.size(), MSG_NOSIGNAL);
-      if (put < 0 && would_wait()) return;
-      if (put < 0) return drop(side, now);
-      talk_.sent(side, static_cast<std::size_t>(put), now);
-    }
-    if (told(side) || !talk_.finished(side, now)) return;
-    told_[static_cast<std::size_t>(side)] = true;
-    if (::shutdown(socket(side).get(), SHUT_WR) != 0) drop(side, now);
-  }
-
-  std::array<Fd, 2> sockets_;
-  Conversation talk_;
-  std::optional<FetchTap> tap_;
-  bool connecting_ = true;
-  std::array<bool, 2> told_{};  // that nothing more comes
-};
 
 class Carrier {
  public:
-  Carrier(int control, std::vector<Door> doors, std::map<std::uint32_t, std::string> hosts)
-      : control_(control), doors_(std::move(doors)), hosts_(std::move(hosts)) {}
+  Carrier(int control, std::vector<Door> doors, std::map<std::uint32_t, std::string> hosts, LinkOrders orders)
+      : control_(control),
+        link_orders_(orders.channel),
+        doors_(std::move(doors)),
+        hosts_(std::move(hosts)),
+        admission_(links_, {orders.controller, orders.nemesis}) {}
 
   void round() {
     Instant at = now();
     std::vector<pollfd> polls{{control_, POLLIN, 0}};
     for (const Door& door : doors_) polls.push_back({door.listening ? door.listener.get() : -1, POLLIN, 0});
-    Instant wake = kForever;
+    Instant wake = admission_.next();
     for (const auto& [number, session] : sessions_) {
       polls.push_back(session->polled(Side::client, at));
       polls.push_back(session->polled(Side::broker, at));
       wake = std::min(wake, session->next(at));
     }
+    polls.push_back({link_orders_, POLLIN, 0});
     polls.push_back({attached_.get(), POLLIN, 0});
-    const Duration wait = std::min<Duration>(wake == kForever ? Duration(1h) : wake - at, 1h);
+    const Duration wait = std::clamp(wake, at, at + 1h) - at;
     const timespec timeout{wait / 1s, (wait % 1s).count()};
     if (::ppoll(polls.data(), polls.size(), &timeout, nullptr) < 0) return;
     at = now();
@@ -140,8 +56,10 @@ class Carrier {
       i += 2;
     }
     for (std::size_t i = 0; i < doors_.size(); ++i) {
-      if (polls[1 + i].revents != 0) open(doors_[i]);
+      if (polls[1 + i].revents != 0) accept(doors_[i], at);
     }
+    if (polls[polls.size() - 2].revents != 0) change_links(at);
+    for (Admission::Caller& caller : admission_.admit(at)) open_on_loopback(std::move(caller));
     if (polls[0].revents != 0) obey(control_, at);
     if (polls.back().revents != 0) obey(attached_.get(), at);
     std::erase_if(sessions_, [this](const auto& entry) {
@@ -153,11 +71,12 @@ class Carrier {
   }
 
  private:
-  void open(const Door& door) {
+  void accept(const Door& door, Instant at) {
     sockaddr_in from{};
     socklen_t size = sizeof from;
     Fd client(::accept4(door.listener.get(), reinterpret_cast<sockaddr*>(&from), &size, SOCK_NONBLOCK | SOCK_CLOEXEC));
     if (!client) return;
+    if (link_orders_ >= 0) return admission_.add(std::move(client), door, at);
     const std::uint32_t source = from.sin_family == AF_INET ? from.sin_addr.s_addr : 0;
     const auto host = hosts_.find(source);
     const std::string name = host == hosts_.end() ? "?" : host->second;
@@ -171,16 +90,61 @@ class Carrier {
       const bool preserved = host == hosts_.end() && ntohl(source) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET;
       broker = begin_connect(stored_address(door.broker), preserved ? source : 0);
     }
+    open(std::move(client), std::move(broker), name, door);
+  }
+
+  // The broker sees the address of the caller's host, by which the member of a group is recognized.
+  void open_on_loopback(Admission::Caller caller) {
+    const auto host = std::ranges::find(hosts_, caller.host, [](const auto& entry) { return entry.second; });
+    ORDEAL_CHECK(host != hosts_.end(), "there is no host {}", caller.host);
+    Fd broker = begin_connect(stored_address(caller.door->broker), host->first);
+    open(std::move(caller.socket), std::move(broker), caller.host, *caller.door);
+  }
+
+  void open(Fd client, Fd broker, const std::string& name, const Door& door) {
     if (!broker) return reset_on_close(client);
     send_at_once(client);
     send_at_once(broker);
     const std::uint64_t number = ++connections_;
     std::optional<FetchTap> tap;
-    if (name.starts_with('n') && door.broker.port != plan::listener_port(plan::ListenerClass::control)) {
+    if (name.starts_with('n') && door.listener_port() != plan::listener_port(plan::ListenerClass::control)) {
       tap.emplace(tapped_, json{{"follower", name}, {"leader", door.node}, {"connection", number}});
     }
+    const Session::Route route{.link = {name, door.node, door.listener_port()},
+                               .protocol = name == kHarness ? sim::Protocol::none : door.protocol};
     sessions_.emplace(
-        number, std::make_unique<Session>(std::move(client), std::move(broker), name, door, rules_, std::move(tap)));
+        number, std::make_unique<Session>(std::move(client), std::move(broker), route, rules_, links_, std::move(tap)));
+  }
+
+  void change_links(Instant at) {
+    auto order = receive_packet(link_orders_);
+    if (!order && order.error().code == Errc::closed) ::_exit(0);  // the nemesis has gone
+    ORDEAL_CHECK(order.has_value(), "{}", order.error().text);
+    if (!send_packet(link_orders_, {execute(order->body, order->sockets, at), {}})) ::_exit(0);
+    admission_.recheck();
+  }
+
+  json execute(const json& order, std::vector<Fd>& sockets, Instant at) {
+    if (order.contains("withheld")) return links_.withheld();
+    if (order.contains("end_delay")) return links_.remove_delay(order["end_delay"]);
+    if (order.contains("reset")) {
+      const std::set<PortCut> links = order["reset"];
+      return std::ranges::count_if(sessions_, [&](const auto& one) { return one.second->reset(links, order.at("both_ends")); });
+    }
+    if (order.contains("cuts")) links_.set_cuts(order["cuts"]);
+    if (order.contains("supervisor")) admission_.owners.add(order["supervisor"], order.at("host"));
+    if (order.contains("listen")) listen([&](const Door& door) { return order["listen"] == door.node; }, order.at("on"));
+    if (order.contains("delay")) {
+      const auto duration = [&](const char* key) { return Duration(order.at(key).get<Duration::rep>()); };
+      links_.add_delay(order["delay"], {order.at("links"), duration("by"), duration("jitter")});
+    }
+    for (std::size_t i = 0; i < sockets.size(); i += 2) {
+      const Session::Route route{.link = order.at("probe").at(i / 2), .is_probe = true, .has_delays = order.at("with_delays")};
+      auto probe = std::make_unique<Session>(std::move(sockets[i]), std::move(sockets[i + 1]), route, rules_, links_, std::nullopt);
+      probe->advance(POLLIN, POLLIN, at);
+      sessions_.emplace(++connections_, std::move(probe));
+    }
+    return json::object();
   }
 
   // A missing row would look like a violation, so the proxy exits if it cannot write one.
@@ -193,9 +157,9 @@ class Carrier {
   }
 
   // A listener that is shut down stays bound, and refuses connections as a dead broker does.
-  void listen(std::uint16_t broker_port, bool on) {
+  void listen(const std::function<bool(const Door&)>& is_meant, bool on) {
     for (Door& door : doors_) {
-      if (door.broker.port != broker_port || std::exchange(door.listening, on) == on) continue;
+      if (!is_meant(door) || std::exchange(door.listening, on) == on) continue;
       const int result = on ? ::listen(door.listener.get(), SOMAXCONN) : ::shutdown(door.listener.get(), SHUT_RD);
       ORDEAL_CHECK(result == 0, "a listener of node {}: {}", door.node, std::strerror(errno));
     }
@@ -219,7 +183,8 @@ class Carrier {
     if (order.contains("tap")) return tap(order["tap"]);
     if (order.contains("attach")) return attach(order["attach"]);
     if (order.contains("echo")) return tell(from, {{"event", "echo"}, {"requests", rules_.requests()}});
-    if (order.contains("listen")) return listen(order["listen"], order.at("on"));
+    if (order.contains("listen"))
+      return listen([&](const Door& door) { return door.broker.port == order["listen"]; }, order.at("on"));
     if (order.contains("inspect_in")) {
       inspector_.emplace(order["inspect_in"], [from](const json& event) { tell(from, event); });
       return;
@@ -241,9 +206,12 @@ class Carrier {
   }
 
   int control_;
+  int link_orders_;
   Fd attached_;
   std::vector<Door> doors_;
   std::map<std::uint32_t, std::string> hosts_;
+  LinkTable links_;
+  Admission admission_;
   MessageRules rules_{[this](const json& what) { tell(control_, what); }};
   std::ofstream tap_file_;
   TappedTopic tapped_;
@@ -254,8 +222,8 @@ class Carrier {
 
 }  // namespace
 
-void carry_messages(int control, std::vector<Door> doors, std::map<std::uint32_t, std::string> hosts) {
-  Carrier carrier(control, std::move(doors), std::move(hosts));
+void carry_messages(int control, std::vector<Door> doors, std::map<std::uint32_t, std::string> hosts, LinkOrders orders) {
+  Carrier carrier(control, std::move(doors), std::move(hosts), orders);
   while (true) carrier.round();
 }
 

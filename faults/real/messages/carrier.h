@@ -22,9 +22,20 @@ struct Door {
   Place broker;
   sim::Protocol protocol = sim::Protocol::kafka;
   bool listening = true;
+  std::uint16_t usual_port = 0;  // by which faults name the listener, if the broker has another port
+
+  std::uint16_t listener_port() const { return usual_port != 0 ? usual_port : broker.port; }
+};
+
+// Only for a trial without network namespaces (loopback/network.h).
+struct LinkOrders {
+  int channel = -1;
+  pid_t controller = 0;
+  pid_t nemesis = 0;
 };
 
 // Until the other end of `control` is closed. `hosts`: their names by address.
-[[noreturn]] void carry_messages(int control, std::vector<Door> doors, std::map<std::uint32_t, std::string> hosts);
+[[noreturn]] void carry_messages(int control, std::vector<Door> doors, std::map<std::uint32_t, std::string> hosts,
+                                 LinkOrders orders = {});
 
 }  // namespace ordeal::nemesis

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 #include <net/if.h>
 
-#include "faults/real/messages/carrier.h"
 #include "faults/real/netns.h"
 
 namespace ordeal::nemesis {
@@ -53,24 +52,32 @@ Result<NftTable> lead_to_doors(const Host& host) {
 
 }  // namespace
 
-Result<std::unique_ptr<MessageFaults>> MessageFaults::start(const std::vector<Host>& hosts, sim::Protocol controllers) {
-  auto doors = open_doors(hosts, controllers);
-  if (!doors) return fail(doors.error());
-  std::vector<int> keep;
-  for (const Door& door : *doors) keep.insert(keep.end(), {door.listener.get(), door.netns});
+Result<std::unique_ptr<MessageFaults>> MessageFaults::start_at(std::vector<Door> doors, const std::vector<Host>& hosts,
+                                                               LinkOrders orders) {
+  std::vector<int> keep{orders.channel};
+  for (const Door& door : doors) keep.insert(keep.end(), {door.listener.get(), door.netns});
+  std::erase(keep, -1);
   auto carrier = Companion::start("ordeal-messages", keep, [&](int control) {
     std::map<std::uint32_t, std::string> names;
     for (const Host& host : hosts) names.emplace(host.address, host.id);
-    carry_messages(control, std::move(*doors), std::move(names));
+    carry_messages(control, std::move(doors), std::move(names), orders);
   });
   if (!carrier) return fail(carrier.error());
   auto made = std::make_unique<MessageFaults>();
   made->carrier_ = std::move(*carrier);
+  return made;
+}
+
+Result<std::unique_ptr<MessageFaults>> MessageFaults::start(const std::vector<Host>& hosts, sim::Protocol controllers) {
+  auto doors = open_doors(hosts, controllers);
+  if (!doors) return fail(doors.error());
+  auto made = start_at(std::move(*doors), hosts, {});
+  if (!made) return made;
   for (const Host& host : hosts) {
     if (!host.id.starts_with('n')) continue;
     auto table = lead_to_doors(host);
     if (!table) return fail(table.error());
-    made->redirects_.push_back(std::move(*table));
+    (*made)->redirects_.push_back(std::move(*table));
   }
   return made;
 }

@@ -13,6 +13,7 @@
 
 #include "broker/base/result.h"
 #include "faults/real/companion.h"
+#include "faults/real/messages/carrier.h"
 #include "faults/real/messages/rules.h"
 #include "faults/real/nftables.h"
 #include "faults/real/switch.h"
@@ -26,6 +27,9 @@ class MessageFaults {
  public:
   // Before any node runs. `controllers`: what is spoken on the control listener. The process dies with the nemesis.
   static Result<std::unique_ptr<MessageFaults>> start(const std::vector<Host>& hosts, sim::Protocol controllers);
+  // Likewise, with listeners that the brokers advertise.
+  static Result<std::unique_ptr<MessageFaults>> start_at(std::vector<Door> doors, const std::vector<Host>& hosts,
+                                                         LinkOrders orders);
 
   Status arm(const MessageRule& rule) { return carrier_.send({{"arm", to_json(rule)}}); }
   Status disarm(const std::string& id) { return carrier_.send({{"disarm", id}}); }

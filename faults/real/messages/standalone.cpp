@@ -2,7 +2,6 @@
 #include "faults/real/messages/standalone.h"
 
 #include <arpa/inet.h>
-#include <sys/resource.h>
 
 #include <nlohmann/json.hpp>
 
@@ -12,10 +11,7 @@
 namespace ordeal::nemesis {
 
 Error run_standalone_proxy(std::string_view configuration) {
-  if (rlimit files{}; ::getrlimit(RLIMIT_NOFILE, &files) == 0) {  // each connection takes two descriptors
-    files.rlim_cur = files.rlim_max;
-    ::setrlimit(RLIMIT_NOFILE, &files);
-  }
+  raise_file_limit();
   try {
     const nlohmann::json given = parse_json(configuration);
     std::vector<Door> doors;

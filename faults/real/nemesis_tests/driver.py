@@ -45,10 +45,10 @@ except OSError as e: print("reset", type(e).__name__)
 
 
 class Nemesis:
-    def __init__(self, binary, prefix=(), nodes=3, clients=2, setup=True, folder=None, **more):
+    def __init__(self, binary, prefix=(), nodes=3, clients=2, setup=True, folder=None, options=(), **more):
         self.folder = folder or tempfile.mkdtemp(prefix="nemesis-test-")
         os.chmod(self.folder, 0o777)
-        self.process = subprocess.Popen([*prefix, binary], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+        self.process = subprocess.Popen([*prefix, binary, *options], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         self.events, self.replies, self.next = [], {}, 0
         self.changed = threading.Condition()
         self.reader = threading.Thread(target=self._read, daemon=True)

@@ -10,7 +10,8 @@ from pathlib import Path
 from ordeal import capacity, paths
 from ordeal.cli import Parser
 from ordeal.errors import OrdealError
-from ordeal.testbed.nemesis import machine_report
+from ordeal.testbed.nemesis import has_namespaces, machine_report
+from ordeal.trial import testbeds
 
 NEEDED, WANTED, EXTRA = "needed", "wanted", "extra"
 TRANSLATION = "nftables translates addresses"
@@ -37,6 +38,12 @@ def main(arguments, terminal) -> int:
     tried = _tried(nemesis, problem)
     names = {f.name for f in tried}  # what the injector has tried replaces a guess about the same thing
     findings = [*(f for f in (*_tools(), *_kernel(), *_machine()) if f.name not in names), *tried]
+    lacks_namespaces = bool(nemesis) and not nemesis.get("able")
+    if nemesis:
+        obstacle = testbeds.problem_of_loopback()
+        findings.append(Finding("trials on loopback", not obstacle, EXTRA, "no privileges are needed", f"a trial needs namespaces ({obstacle})"))
+        for f in findings if not obstacle else ():
+            f.weight = EXTRA if f.name in (*names, "network namespaces") else f.weight
     if arguments.json:
         print(json.dumps({"findings": [asdict(f) for f in findings], "nemesis": nemesis or {}, "nemesis_problem": problem}))
     for f in findings:
@@ -48,6 +55,9 @@ def main(arguments, terminal) -> int:
     elif nemesis is None:
         terminal.line(f"not checked: the fault injector is needed to test whether trials can run here, but {problem}; next: ./ordeal "
                       "build, then ./ordeal doctor")
+    elif lacks_namespaces:
+        terminal.line("ready without privileges: trials of Ordeal's broker, Apache Kafka and applications run on loopback, with kills, pauses, "
+                      f"partitions, delays and message faults; next: ./ordeal run{' --testbed loopback' * has_namespaces()}")
     elif any(f.name == TRANSLATION and not f.there for f in findings):
         terminal.line("partly ready: trials with kills, pauses and network partitions can run here, except those that need address "
                       "translation (see above); next: ./ordeal run")
@@ -100,12 +110,12 @@ def _namespaces() -> tuple[bool, str]:
 def _kernel() -> list[Finding]:
     there, how = _namespaces()
     limit = Path("/proc/sys/kernel/unprivileged_userns_clone")
-    advice = "network partitions cannot be injected. Run as root" + (", or: sysctl kernel.unprivileged_userns_clone=1" if limit.exists() else "")
+    advice = "trials run on loopback. For namespaces, run as root" + (", or: sysctl kernel.unprivileged_userns_clone=1" if limit.exists() else "")
     apparmor = Path("/proc/sys/kernel/apparmor_restrict_unprivileged_userns")
     if os.geteuid() == 0:
-        advice = "network partitions cannot be injected. Start the container with --privileged"
+        advice = "trials run on loopback. For namespaces, start the container with --privileged"
     elif apparmor.exists():
-        advice = "network partitions cannot be injected. Run as root, or: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0"
+        advice = "trials run on loopback. For namespaces, run as root, or: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0"
     uname = os.uname()
     return [
         Finding("network namespaces", there, NEEDED, how, advice),

@@ -9,11 +9,13 @@ from ordeal.arguments import positive
 from ordeal.campaign import findings, jobs, ledger, runner
 from ordeal.cli import Parser
 from ordeal.commands import sim
+from ordeal.config.addresses import LOOPBACK
 from ordeal.config.spec import Spec
 from ordeal.errors import UNKNOWN, VIOLATION, usage, worst
 from ordeal.errors import OUTCOME_WORDS as WORDS
 from ordeal.simulation import replay, sweeps
 from ordeal.toolchain import build
+from ordeal.trial import testbeds
 
 
 def parser() -> Parser:
@@ -90,4 +92,5 @@ def load_spec(name: str) -> Spec:
     spec.plan_text = resolved.read_text() if drawn else (folder / "plan.yaml").read_text()
     spec.out, spec.consented, spec.sought_finding, spec.minimizes_round = None, False, "", False
     spec.target_options.pop("allow_shared", None)
+    testbeds.choose(spec, LOOPBACK if spec.testbed == LOOPBACK else None)
     return spec

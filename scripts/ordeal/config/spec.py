@@ -4,6 +4,8 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
+from ordeal.config.addresses import NAMESPACES, Addresses
+
 PAGE_CACHE = "9223372036854775807"  # a value of log.flush.interval.messages that never flushes
 PRODUCER_BUGS = ("txn.reinit_after_expiry", "txn.timeout_as_invalid_state")  # mutations of the native client, despite their names
 
@@ -75,6 +77,13 @@ class Spec:
     sought_finding: str = ""  # the workload ends when a situation has shown it
     minimizes_round: bool = False  # it ends when its only round has been minimized for that finding instead
     repeats_app_steps: bool = False  # until the time is up
+    testbed: str = NAMESPACES
+    subnet: str = Addresses.subnet  # a trial on loopback chooses this and the port when it starts
+    first_port: int = Addresses.first_port
+
+    @property
+    def addresses(self) -> Addresses:
+        return Addresses(self.subnet, self.first_port)
 
     @property
     def all_faults(self) -> list[str]:

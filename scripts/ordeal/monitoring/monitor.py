@@ -6,6 +6,7 @@ from pathlib import Path
 from typing import Any, Protocol
 
 from ordeal import layout, paths
+from ordeal.config.addresses import LOOPBACK
 from ordeal.errors import HARNESS, OrdealError
 from ordeal.injection.delegate import Delegate
 from ordeal.monitoring.live import Live
@@ -45,7 +46,8 @@ class Monitor:
         return self._nemesis
 
     def start_nemesis(self) -> None:
-        self._nemesis = Nemesis(paths.binary("ordeal-nemesis"), self._directory / "nemesis.log", self._target.client_environment())
+        log, on_loopback = self._directory / "nemesis.log", self._target.network == LOOPBACK
+        self._nemesis = Nemesis(paths.binary("ordeal-nemesis"), log, self._target.client_environment(), on_loopback)
         self._delegate = Delegate(self._nemesis, self._target.injectors)
         self._nemesis.on_event = self._delegate.on_event
 

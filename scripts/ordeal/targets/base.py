@@ -12,6 +12,7 @@ from pathlib import Path
 
 from ordeal import layout, paths, runs
 from ordeal.config import catalog, workloads
+from ordeal.config.addresses import CLIENT, CONTROLLER, LOOPBACK
 from ordeal.config.spec import PAGE_CACHE, Spec
 from ordeal.credentials import LISTENERS, Credentials
 from ordeal.errors import HARNESS, USAGE, OrdealError, usage
@@ -88,7 +89,7 @@ class Target:
         settings = self.credentials.generate(LISTENERS, hosts, users, "tls.rotate" in verbs)
         if not verbs:
             return settings
-        brokers = {node: (self.address(node), layout.CLIENT_PORT) for node in self.nodes()}
+        brokers = {node: self.endpoint(node) for node in self.nodes()}
         topic = workloads.find(self.spec.workload).topics(self.spec)[0]
         faults = security.SecurityFaults(verbs, self.credentials, users.get(security.USER, ""), brokers, topic, self.reloading_listeners)
         self.injectors, self._restricted = (*self.injectors, faults), faults.clients
@@ -113,7 +114,7 @@ class Target:
     @property
     def network(self) -> str:
         """Of the nemesis's `setup`: `own` where hosts are namespaces of ours, `caller` where clients run where we were called."""
-        return "own" if self.controlled else "caller"
+        return LOOPBACK if self.spec.testbed == LOOPBACK else "own" if self.controlled else "caller"
 
     @property
     def has_machines(self) -> bool:
@@ -158,7 +159,11 @@ class Target:
         raise usage(f"--upgrade-to is not supported with {self.title}", "use --target ordeal or kafka")
 
     def address(self, node: int) -> str:
-        return layout.node_address(node)
+        return self.spec.addresses.node(node)
+
+    def endpoint(self, node: int, listener: str = CLIENT) -> tuple[str, int]:
+        """Where the harness reaches a listener, unaffected by the proxy."""
+        return self.address(node), self.spec.addresses.port(listener)
 
     def hosts(self) -> list[dict]:
         """The nodes of the nemesis's `setup`."""
@@ -188,7 +193,8 @@ class Target:
     def unsupported(self) -> dict[str, str]:
         """The faults that cannot be injected, as in `impossible`."""
         secured = {"net.message": "the message proxy does not support TLS or SASL"} if self.spec.security != "plaintext" else {}
-        return ({} if self.hosting == "local" else catalog.unsupported(self.hosting)) | self.impossible | secured
+        hosting = LOOPBACK if self.spec.testbed == LOOPBACK else self.hosting
+        return ({} if hosting == "local" else catalog.unsupported(hosting)) | self.impossible | secured
 
     def not_covered(self) -> list[str]:
         """Faults that cannot be injected here, and what the watcher cannot see, for the report."""
@@ -207,9 +213,9 @@ class Target:
 
     def watched(self, node: int) -> dict:
         """Where the watcher asks a node for metadata, and for the metadata quorum."""
-        address = self.address(node)
-        control = {"control": f"{address}:{layout.CONTROLLER_PORT}"} if node <= layout.VOTERS_MAX else {}
-        return {"id": node, "client": f"{address}:{layout.CLIENT_PORT}"} | control
+        address, ports = self.address(node), self.spec.addresses
+        control = {"control": f"{address}:{ports.port(CONTROLLER)}"} if node <= layout.VOTERS_MAX else {}
+        return {"id": node, "client": f"{address}:{ports.port(CLIENT)}"} | control
 
     def watch_config(self) -> dict:
         declared = [one for side in ("inputs", "outputs") for one in (self.spec.app or {}).get(side, ())]

@@ -49,7 +49,7 @@ class OrdealBroker(Target):
     def node(self, run: Path, node: int) -> dict:
         folder, log = self.folder(run, node), str(self.log(run, node))
         return {"id": f"n{node}", "kind": "node", "argv": [self._program(), "--config", str(folder / "server.properties"), *self.state_words(folder)],
-                "cwd": str(folder), "stdout": log, "stderr": log, "port": layout.CLIENT_PORT, "ready_timeout_ms": self.start_s * 1000,
+                "cwd": str(folder), "stdout": log, "stderr": log, "port": self.endpoint(node)[1], "ready_timeout_ms": self.start_s * 1000,
                 "trace": str(folder / "trace.jsonl"), "wait": True}
 
 

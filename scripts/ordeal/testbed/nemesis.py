@@ -6,6 +6,7 @@ heal, reap and leave.
 """
 
 import collections
+import functools
 import itertools
 import json
 import os
@@ -47,6 +48,12 @@ def capabilities() -> set[str]:
     return {row["name"] for row in machine_report().get("capabilities", ()) if row["ok"]}
 
 
+@functools.cache
+def has_namespaces() -> bool:
+    """A nemesis without input exits at once, and fails if it cannot enter its namespaces."""
+    return subprocess.run([paths.binary("ordeal-nemesis")], stdin=subprocess.DEVNULL, capture_output=True).returncode == 0
+
+
 class Pending:
     """A command that was sent; its reply may come later than others."""
 
@@ -70,11 +77,11 @@ class Pending:
 
 
 class Nemesis:
-    def __init__(self, program: Path, log: Path, environment: dict | None = None):
+    def __init__(self, program: Path, log: Path, environment: dict | None = None, on_loopback: bool = False):
         """Every process that the nemesis starts inherits `environment`."""
         self._log = log
         self._stderr = open(log, "ab")
-        self._child = subprocess.Popen([str(program)], stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=self._stderr,
+        self._child = subprocess.Popen([str(program), *["--loopback"] * on_loopback], stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=self._stderr,
                                        start_new_session=True, env=os.environ | (environment or {}))
         self.replies: dict[int, dict] = {}
         self.changed = threading.Condition()

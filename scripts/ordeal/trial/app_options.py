@@ -6,6 +6,7 @@ from ordeal import targets
 from ordeal.app.declared import steps
 from ordeal.app.running import wire
 from ordeal.config import plans, scenarios
+from ordeal.config.addresses import LOOPBACK
 from ordeal.config.spec import Spec
 from ordeal.errors import OrdealError, usage
 from ordeal.testbed import nemesis
@@ -47,7 +48,8 @@ def _obstacle_of_proxy(spec: Spec) -> str:
         return f"--target {spec.target}"
     if spec.security != "plaintext":
         return f"--security {spec.security}"
-    return "" if "nftables translates addresses" in nemesis.capabilities() else "this kernel, which lacks address translation"
+    has_proxy = spec.testbed == LOOPBACK or "nftables translates addresses" in nemesis.capabilities()
+    return "" if has_proxy else "this kernel, which lacks address translation"
 
 
 def _check_requests(spec: Spec, plan: plans.Plan) -> None:

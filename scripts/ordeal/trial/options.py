@@ -24,7 +24,7 @@ from ordeal.repeated_options import CommaList
 from ordeal.targets.external import command
 from ordeal.targets.external import consent
 from ordeal.targets.external import ExternalCluster
-from ordeal.trial import app_options, availability, guarantee_options, situation_options, until_checked
+from ordeal.trial import app_options, availability, guarantee_options, situation_options, testbeds, until_checked
 
 PIPELINES = ("full", *(name for name, work in workloads.SINGLE.items() if "order" in work.fields))  # workloads that have one
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
@@ -62,6 +62,7 @@ def add_trial_options(p) -> None:
     cluster.add_argument("--durability", choices=("fsync", "page-cache"), help="whether brokers fsync before they acknowledge a write (default fsync; page-cache for Apache Kafka)")
     cluster.add_argument("--security", type=str.lower, choices=credentials.PROTOCOLS, help="the security protocol of all listeners, with generated certificates and "
                         "passwords (default plaintext, or sasl_ssl if the plan has security faults); ssl uses client certificates, and SASL uses PLAIN")
+    testbeds.add_options(cluster)
     cluster.add_argument("--upgrade-to", metavar="BUILD", help="the build that the fault node.upgrade switches a broker to, which may be older: a Kafka version or "
                         "directory, or a binary of Ordeal's broker (default plan: upgrade)")
     cluster.add_argument("--mutate", action="append", default=[], metavar="NAME", help="enable a mutation, which injects a known bug into every broker, or into the clients (cli.*, with --client "
@@ -196,6 +197,7 @@ def resolve(arguments) -> Spec:
         spec.idempotence = False  # as Kafka's own clients do: idempotence needs acks=all and yields when only acks is given
     if arguments.until_checked is not None:
         spec.until_checked, spec.steps = until_checked.properties_of(arguments.until_checked, spec), [step["id"] for step in plan.get("steps", [])]
+    testbeds.choose(spec, getattr(arguments, "testbed", None))
     situation_options.apply(spec, arguments, source)
     app_options.apply(spec, arguments, source)
     _check(spec, arguments)

@@ -7,7 +7,9 @@ import subprocess
 from pathlib import Path
 
 from ordeal import paths
-from ordeal.config import plans, settings, workloads
+from ordeal.app.running import shared_network
+from ordeal.config import catalog, plans, settings, workloads
+from ordeal.config.addresses import LOOPBACK
 from ordeal.config.spec import Spec
 from ordeal.errors import HARNESS, USAGE, OrdealError, meant, usage
 from ordeal.targets.base import Target
@@ -25,6 +27,8 @@ def check_target(spec: Spec, target: Target) -> None:
     """Rejects faults that the nemesis supports, but not with this target."""
     for pattern, reason in target.unsupported().items():
         for verb in fnmatch.filter(spec.all_faults, pattern):
+            if spec.testbed == LOOPBACK and verb in catalog.unsupported(LOOPBACK):
+                raise usage(f"plan {spec.plan_name}: {verb} is not supported: {reason}", shared_network.HINT)
             cause = f"{verb} is not supported with {target.title}: {reason}"
             raise usage(f"plan {spec.plan_name}: {cause}", "use another plan or another --target")
     for verb in set(spec.all_faults) - {verb for injector in target.injectors for verb in injector.verbs}:

@@ -11,6 +11,7 @@ from typing import Any
 
 from ordeal import layout
 from ordeal.config import plans
+from ordeal.config.addresses import LOOPBACK, REPLICATION
 from ordeal.config.spec import Spec
 from ordeal.credentials import secured
 from ordeal.defects.explanation import Explainer
@@ -36,9 +37,10 @@ STATUS_S = 1.5  # the clients report their totals more often than this
 
 def supported_faults(target: Target, run: Path, wipes: bool) -> list[str]:
     """A power failure must lose no acknowledged write, and only Ordeal's broker guarantees that for all of its files."""
-    spec, able = target.spec, nemesis.capabilities()
-    verbs = list(faults.OF_PACKETS) if os.access("/dev/net/tun", os.R_OK | os.W_OK) else []
-    if "nftables translates addresses" in able:
+    spec, on_loopback = target.spec, target.network == LOOPBACK
+    able = set() if on_loopback else nemesis.capabilities()
+    verbs = list(faults.OF_PACKETS) if on_loopback or os.access("/dev/net/tun", os.R_OK | os.W_OK) else []
+    if on_loopback or "nftables translates addresses" in able:
         verbs.append(faults.MESSAGE)
     syncs = spec.target == "ordeal" and spec.durability == "fsync" and "log.flush.interval.messages" not in spec.settings
     if "loop devices" in able and shutil.disk_usage(run).free > VOLUMES_FROM_BYTES:
@@ -89,9 +91,9 @@ class SituationPhases:
             return cluster
         assert target.controlled
         dial = secured(resources.enter_context(dialer_process.opened(self._monitor.nemesis, run)).dial, target.credentials)
-        brokers = {node: (target.address(node), layout.CLIENT_PORT) for node in target.nodes()}
+        brokers = {node: target.endpoint(node) for node in target.nodes()}
         has_metadata_log = target.spec.target in ("ordeal", "kafka") and target.controllers != "zookeeper"
-        cluster = Cluster(brokers, dial, target.patience, layout.REPLICATION_PORT, has_metadata_log)
+        cluster = Cluster(brokers, dial, target.patience, target.spec.addresses.port(REPLICATION), has_metadata_log)
         cluster.given_settings, cluster.has_short_timers = target.spec.settings, target.spec.target in ("ordeal", "kafka", "compose")
         can_tier = target.spec.target == "kafka" and cluster.offers("ListOffsets", 8)
         cluster.has_tiered_storage = can_tier and settings.has_tiered_storage(target.spec.settings)

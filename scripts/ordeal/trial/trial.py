@@ -21,6 +21,7 @@ from ordeal.app.recorded.evidence import Repetition
 from ordeal.app.running import app_baseline, repetition
 from ordeal.app.running.app_phases import AppPhases
 from ordeal.config import clients, librdkafka
+from ordeal.config.addresses import LOOPBACK
 from ordeal.config.spec import Spec
 from ordeal.errors import PASS, OrdealError, usage
 from ordeal.monitoring.monitor import Monitor
@@ -30,7 +31,7 @@ from ordeal.targets.base import STATE, WATCH_FOLDER
 from ordeal.targets.external import ExternalCluster
 from ordeal.terminal import Terminal, clock, count, seconds
 from ordeal.testbed.nemesis import Pending, Refused
-from ordeal.trial import availability, document, effective, failfast, machines, preflight, situation_options, verdict, warnings
+from ordeal.trial import availability, document, effective, failfast, machines, preflight, situation_options, testbeds, verdict, warnings
 from ordeal.trial.client_hosts import ORDERS, ClientHosts
 from ordeal.trial.harness_verdict import NO_RECOVERY
 from ordeal.trial.situation_phases import SituationPhases, setup_of_rounds, supported_faults
@@ -47,6 +48,8 @@ AFTER_HEAL_S = 2  # writes continue this long after the cluster has recovered, b
 class Trial:
     def __init__(self, spec: Spec, terminal: Terminal, app_phases: type[AppPhases] = AppPhases):
         self.spec, self.terminal = spec, terminal
+        self._reservations = contextlib.ExitStack()
+        testbeds.reserve(spec, self._reservations)
         client_env = librdkafka.environment(spec.librdkafka)
         self.target = targets.find(spec.target)(spec)
         self.target.make_ready(terminal)
@@ -125,7 +128,7 @@ class Trial:
         except Refused as refused:
             raise OrdealError(f"the nemesis rejected a command: {refused}", "./ordeal doctor") from refused
         finally:
-            parts = (self._live_check, self._situations, self.monitor, self.app, *self.target.injectors, self.target)
+            parts = (self._live_check, self._situations, self.monitor, self.app, *self.target.injectors, self.target, self._reservations)
             with contextlib.ExitStack() as closing:  # one part's failure must not leave the cluster unrestored
                 for part in filter(None, reversed(parts)):
                     closing.callback(part.close)
@@ -142,6 +145,8 @@ class Trial:
         duration = "until its rounds have run" if s.awaits_rounds else f"{'up to ' * may_end_early}{s.time_s:g} s"
         parts += [f"scenario {s.plan_name}"] if s.script else [f"plan {s.plan_name}", duration]
         self.terminal.line(" · ".join([*parts, f"seed {s.seed}", *(f"mutation {name}" for name in s.mutations)]))
+        if s.testbed == LOOPBACK:
+            self.terminal.phase("testbed", testbeds.NOTICE)
 
     def _prepare(self) -> None:
         """Writes the run's files and rejects bad usage before any process starts."""
@@ -167,7 +172,7 @@ class Trial:
         document.write(self)
 
     def _topology(self) -> dict[str, Any]:
-        client_hosts = [{"id": f"c{c}", "ip": layout.client_address(c)} for c in range(1, len(self.clients.all) + 1)]
+        client_hosts = [{"id": f"c{c}", "ip": self.spec.addresses.client(c)} for c in range(1, len(self.clients.all) + 1)]
         hosts = {"nodes": self.target.hosts(), "clients": client_hosts}
         return self.app.topology(hosts) if self.app else hosts
 
@@ -201,6 +206,7 @@ class Trial:
         setup = {
             "faults": str(self.folder / "faults.jsonl"),
             "network": target.network,
+            **testbeds.setup_fields(s),
             "quorum": target.quorum,
             **(setup_of_rounds(s.faults) if s.situations and target.controlled else {"plan": s.plan_text}),
             **({"scenario": s.script["text"]} if s.script else {}),

@@ -38,8 +38,9 @@ def test_a_trial(run):
     assert "PASS" in run("docker", "run", "--rm", "--network=none", "--privileged", NAME, "ordeal", "run", "--time=20s", "--seed=1").stdout
 
 
-def test_a_trial_without_privileges_reports_an_error(run):
-    assert "--privileged" in run("docker", "run", "--rm", "--network=none", NAME, "run", code=3).stderr
+def test_a_trial_without_privileges_runs_on_loopback(run):
+    output = run("docker", "run", "--rm", "--network=none", NAME, "run", "--time=20s", "--seed=1").stdout
+    assert "the trial runs on loopback" in output and "PASS" in output
 
 
 def test_one_cluster_variable_requires_the_others(run):

@@ -14,12 +14,12 @@ def test_doctor_is_ready_without_the_bridge_family(tmp_path):
     assert "rules in each host's namespace" in done.stdout
 
 
-def test_doctor_is_not_ready_where_a_trial_fails(tmp_path):
+def test_doctor_falls_back_to_loopback_where_a_namespace_is_missing(tmp_path):
     """The limit applies only inside this user namespace. Network namespaces still work there."""
     limited = ["unshare", "-Ur", "sh", "-c", 'echo 0 > /proc/sys/user/max_pid_namespaces && exec "$@"', "sh"]
     done = subprocess.run([*limited, *command("doctor")], capture_output=True, text=True, env=environment(tmp_path))
     last = done.stdout.splitlines()[-1]
-    assert done.returncode == 3 and last.startswith("not ready") and "PID namespaces" in last, told(done)
+    assert done.returncode == 0 and last.startswith("ready without privileges") and last.endswith("ordeal run"), told(done)
     assert "creating a PID namespace: No space left on device" in done.stdout
 
 

@@ -97,6 +97,7 @@ class App:
 
     def __post_init__(self) -> None:
         self.tunnels: dict[str, str] = {}  # the addresses at which Ordeal's own process reaches the services that it has started
+        self.service_ports: dict[str, int] = {}  # on which those listen, if `services` has the addresses of the proxy
         self._values: dict[tuple[str, str, str], Values] = {}
 
     @classmethod
@@ -221,5 +222,5 @@ def parse_probe(how: str) -> tuple[str, str]:
 
 def _has_form(how: str, *kinds_besides_http: str) -> bool:
     kind, _, argument = how.partition(":")
-    port = re.fullmatch(r"(\d{1,5})(/[!-~]*)?", argument)
+    port = re.fullmatch(r"(\d{1,5})(/[!-~]*)?", re.sub(r"^\{instance_port}", "1", argument))
     return bool(argument.strip() and (kind in kinds_besides_http or (kind == "http" and port and 0 < int(port[1]) < 65536)))

@@ -4,10 +4,10 @@ import re
 import urllib.parse
 from dataclasses import dataclass, replace
 
-from ordeal import layout
 from ordeal.app.declared.declaration import App
 from ordeal.app.schemas import formats, registry
 from ordeal.config import plans
+from ordeal.config.addresses import Addresses
 from ordeal.errors import usage
 from ordeal.testbed.app_hosts import FIRST_SERVICE
 
@@ -22,12 +22,12 @@ class Started:
     path: str = ""  # the prefix of a registry's API
 
 
-def address_of(number: int) -> str:
-    return layout.client_address(80 + number)
+def address_of(number: int, addresses: Addresses) -> str:
+    return addresses.client(80 + number)
 
 
 def declare(app: App, name: str, service: Started) -> None:
-    app.hosts[name] = address_of(len(app.services) + 1)
+    app.hosts[name] = address_of(len(app.services) + 1, Addresses())
     app.services[name], app.service_commands[name] = f"{app.hosts[name]}:{service.port}", service.command
     if name == registry.SERVICE:
         app.registry_url = f"http://{app.services[name]}/{urllib.parse.quote(service.path.strip('/'))}".rstrip("/")

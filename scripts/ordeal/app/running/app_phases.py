@@ -18,7 +18,7 @@ from ordeal.app.recorded.baseline import Baseline
 from ordeal.app.recorded.clocks import BrokerClocks
 from ordeal.app.recorded.evidence import Calm, Evidence, Stall
 from ordeal.app.recorded.state import States
-from ordeal.app.running import alternatives, app_evidence, app_resumption, http_sink, startup
+from ordeal.app.running import alternatives, app_evidence, app_resumption, http_sink, shared_network, startup
 from ordeal.app.running.app_processes import READ_S, AppProcesses
 from ordeal.app.running.calm import CalmPeriod
 from ordeal.app.running.collector import Collector
@@ -36,6 +36,7 @@ from ordeal.app.running.step_runner import StepRunner, doubts_of
 from ordeal.app.running.topic_feed import TopicFeed
 from ordeal.app.running.warmup import Silent, Warmup
 from ordeal.app.running.wire import Wire
+from ordeal.config.addresses import LOOPBACK
 from ordeal.credentials import secured
 from ordeal.errors import USAGE, OrdealError, usage
 from ordeal.kafka import admin
@@ -60,13 +61,15 @@ class AppPhases:
         self.spec, self.run_id, self.monitor, self.terminal = target.spec, run_id, monitor, terminal
         self._target = target
         self.app, self.directory = App.of(target.spec.app), run_directory / "app"
-        if self.app.service_commands and target.network != "own":
+        if self.app.service_commands and target.network == "caller":
             raise usage("Ordeal cannot start services or an HTTP sink with this cluster, because the trial has no network of its own")
         if self.app.oracle and not target.controlled:
             raise usage("--app-oracle baseline needs a second, empty cluster", "use a target whose brokers Ordeal starts, such as kafka")
+        if target.network == LOOPBACK:
+            shared_network.fit(self.app, self.spec.addresses)
         placement = (self.app, self.directory, target.bootstrap())
         for_image = (terminal, target.host_names(), target.app_options())
-        self.instances = ContainerInstances(*placement, *for_image) if self.app.image else Instances(*placement)
+        self.instances = ContainerInstances(*placement, *for_image) if self.app.image else Instances(*placement, self.spec.addresses)
         self.collector = Collector(self.app, self.instances.by_client_host, self.instances.read_sink)
         self.warmup = Warmup(self.collector)
         self.feed = TopicFeed(self.app, self.directory / "inputs.jsonl")
@@ -102,7 +105,7 @@ class AppPhases:
     def setup_fields(self, of_trial: dict[str, Any]) -> dict[str, Any]:
         """Adds the application's host names to those that the trial's processes know anyway."""
         if not self.app.hosts or self._target.network != "own":
-            return of_trial
+            return of_trial | {"service_ports": {host: self.app.service_ports[name] for host, name in services.started(self.app).items()}}
         own = "".join(f"{address} {name}\n" for name, address in self.app.hosts.items())
         (self.directory / "hosts").write_bytes(own.encode() + Path(of_trial.get("hosts_file", "/etc/hosts")).read_bytes())
         return of_trial | {"hosts_file": str(self.instances.directory / "hosts")}
@@ -117,6 +120,8 @@ class AppPhases:
         self.instances.credentials = self._target.workload_credentials  # the target has generated them by now
         s = self.spec
         self.instances.prepare()
+        for text in shared_network.warnings(self.app, self.instances.template()) if self._target.network == LOOPBACK else ():
+            self.terminal.line(f"{self.terminal.paint('warning:', 'yellow', 'bold')} {text}")
         stamped = {name: {"message.timestamp.type": "LogAppendTime"} for name in self.app.output_topics}
         configs = {name: {"min.insync.replicas": str(s.min_isr)} | stamped.get(name, {}) for name in self.app.topics}
         topics = [{"name": name, "partitions": s.partitions, "replication": s.rf, "configs": own} for name, own in configs.items()]
@@ -159,6 +164,8 @@ class AppPhases:
             return
         instance = instance_on(name)
         self.exits[instance] += 1
+        if self._target.network == LOOPBACK and not self._faults_from_ms:
+            shared_network.check_exit(self.instances.output(instance).quoted(), instance)
         if self._faults_from_ms or any(self.logs.sizes[to.topic] for to in self.app.outputs) or self.logs.commits:
             return
         if event.get("code") in NOT_STARTED:
@@ -265,7 +272,7 @@ class AppPhases:
         if self._feeder and not any(one.acknowledged for one in self.collector.sent):
             cause, hint = f"it has acknowledged no input: {self._feeder.last_rejection}", "check --app-feed"
         else:
-            connected = None if self.app.image else connections.seen  # the pid of a container's launcher is in another network
+            connected = None if self.app.image or self._target.network == LOOPBACK else connections.seen  # those have no network of their own
             output, secured = self._end_of_log(), bool(self.instances.credentials)
             cause, hint = startup.diagnose(output, self.exits.total(), connected, secured)
         return OrdealError(f"{error.message}; {cause}", hint, error.code, error.detail) if cause else error

@@ -103,6 +103,6 @@ class Feeder:
             raise usage(f"the feed cannot append to {path}: {error.strerror}") from error
 
     def _post(self, body: bytes) -> None:
-        address = list(self._instances.by_address)[len(self._sent) % self.app.instances]
-        if failure := http_requests.failure(self._dial, address, self._argument, range(200, 300), HTTP_TIMEOUT_S, body):
+        address, target = self._instances.url(len(self._sent) % self.app.instances + 1, self._argument)
+        if failure := http_requests.failure(self._dial, address, target, range(200, 300), HTTP_TIMEOUT_S, body):
             raise Rejected(failure)

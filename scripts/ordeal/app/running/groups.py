@@ -5,7 +5,6 @@ import time
 from collections.abc import Iterable, Mapping
 from typing import NamedTuple
 
-from ordeal import layout
 from ordeal.app.logs import OFFSETS
 from ordeal.credentials import secured
 from ordeal.kafka import schema, transactions
@@ -49,7 +48,7 @@ class Transaction(NamedTuple):
 
 class Groups:
     def __init__(self, target: Target, dial: Dial, instances_by_host: Mapping[str, int], names: Iterable[str]):
-        brokers = {node: (target.address(node), layout.CLIENT_PORT) for node in target.nodes()}
+        brokers = {node: target.endpoint(node) for node in target.nodes()}
         self.cluster = Cluster(brokers, secured(dial, target.credentials), time_scale=1)
         self.names, self._instances = sorted(names), instances_by_host
 

@@ -102,4 +102,4 @@ class Server(socketserver.ThreadingTCPServer):
 
 if __name__ == "__main__":
     Handler.store = Store(Path(sys.argv[1]))
-    Server(("", int(sys.argv[2])), Handler).serve_forever()
+    Server((sys.argv[3] if sys.argv[3:] else "", int(sys.argv[2])), Handler).serve_forever()

@@ -9,13 +9,13 @@ import tempfile
 from pathlib import Path
 from typing import Any
 
-from ordeal import layout
 from ordeal.app.declared import services
 from ordeal.app.declared.declaration import GROUP, HTTP_SINK, SINK, App, Destination
 from ordeal.app.inputs import fill, widened
 from ordeal.app.running import http_sink
 from ordeal.app.running.output_logs import OutputLog, OutputLogs
 from ordeal.app.running.shell import fill_command
+from ordeal.config.addresses import Addresses
 from ordeal.credentials import JAVA, LIBRDKAFKA, Credentials
 from ordeal.errors import USAGE, OrdealError
 from ordeal.testbed.app_hosts import FIRST_SERVICE, host_of
@@ -27,14 +27,15 @@ VARIABLES = {"bootstrap": "ORDEAL_BOOTSTRAP_SERVERS"}  # every other variable is
 
 
 class Instances:
-    def __init__(self, app: App, directory: Path, bootstrap: str):
+    def __init__(self, app: App, directory: Path, bootstrap: str, addresses: Addresses | None = None):
+        self.addresses = addresses or Addresses()
         self.app, self.directory, self.bootstrap = app, directory.resolve(), bootstrap
         self.credentials: Credentials | None = None
         self.network: Nemesis | None = None  # set if commands have to run inside the trial's network
         self.outputs = OutputLogs(self.directory)
         self.group = app.group or GROUP
         self.numbers = range(1, app.instances + app.spare + 1)
-        self.by_address = {layout.client_address(30 + n): n for n in self.numbers}
+        self.by_address = {self.addresses.client(30 + n): n for n in self.numbers}
         # The message proxy connects to a broker from the loopback address that corresponds to the client's.
         self.by_client_host = self.by_address | {f"127.{address.partition('.')[2]}": n for address, n in self.by_address.items()}
 
@@ -53,8 +54,12 @@ class Instances:
         ]
         return [
             *({"id": host_of(n), "ip": address} | self._name(n) for address, n in self.by_address.items()),
-            *({"id": f"c{FIRST_SERVICE + n}", "ip": services.address_of(n), **fields} for n, fields in enumerate(others, 1)),
+            *({"id": f"c{FIRST_SERVICE + n}", "ip": services.address_of(n, self.addresses), **fields} for n, fields in enumerate(others, 1)),
         ]
+
+    def url(self, instance: int, target: str) -> tuple[str, str]:
+        """Returns the instance's address, and PORT/PATH with its own port."""
+        return list(self.by_address)[instance - 1], target.replace("{instance_port}", str(self.addresses.instance_port(instance)), 1)
 
     def log(self, instance: int) -> Path:
         return self.directory / f"instance-{instance}" / "output.log"
@@ -82,6 +87,7 @@ class Instances:
             "group_id": self.app.stage_of(instance) or self.group,
             "transactional_id": f"{self.group}-{instance}",
             "instance": str(instance),
+            "instance_port": str(self.addresses.instance_port(instance)),
             "state_dir": str(own / "state"),
             "shared_dir": str(self.directory / "shared"),
             **({"config": str(private / Path(self.app.config).name)} if self.app.config else {}),
@@ -104,10 +110,10 @@ class Instances:
     def spawn_service(self, host: str) -> dict[str, Any]:
         """Returns the arguments of the nemesis command `spawn`. A service has the variables of an instance, but its own state directory."""
         app, name = self.app, services.started(self.app)[host]
-        own, port = self.service_directory(name), int(app.services[name].rpartition(":")[2])
+        own, port = self.service_directory(name), app.service_ports.get(name) or int(app.services[name].rpartition(":")[2])
         command = app.service_commands[name]
         if name == HTTP_SINK and app.has_http_sink:
-            command = shlex.join([sys.executable, "-I", http_sink.__file__, str(own), str(port)])
+            command = shlex.join([sys.executable, "-I", http_sink.__file__, str(own), str(port), app.services[name].partition(":")[0]])
         argv, env = self.shell(command, 1, {"state_dir": str(own / "state")})
         process = {"argv": argv, "env": env, "cwd": app.folder, "stdout": str(own / "output.log")}
         return process | {"id": host, "kind": "service", "port": port, "wait": True, "ready_timeout_ms": app.start_s * 1000}

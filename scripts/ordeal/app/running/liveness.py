@@ -65,7 +65,7 @@ class Liveness:
         kind, argument = parse_probe(self._app.liveness)
         if kind != "http":
             return self._failure_of_command(instance, argument)
-        return http_requests.failure(self._dial, list(self._instances.by_address)[instance - 1], argument, range(200, 400), TIMEOUT_S)
+        return http_requests.failure(self._dial, *self._instances.url(instance, argument), range(200, 400), TIMEOUT_S)
 
     def _failure_of_command(self, instance: int, command: str) -> str:
         argv, env = self._instances.shell(command, instance)

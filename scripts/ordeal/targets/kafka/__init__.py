@@ -11,6 +11,7 @@ import shlex
 from pathlib import Path
 
 from ordeal import layout
+from ordeal.config.addresses import CLIENT, CONTROLLER, LOOPBACK
 from ordeal.errors import meant, usage
 from ordeal.kafka.primitives import Malformed, of_id
 from ordeal.situations import composed
@@ -119,6 +120,8 @@ class KafkaBroker(Target):
         release = self.oldest.release
         if self.spec.security != "plaintext" and (self.mode == ZOOKEEPER or not release.since("3.3")):
             raise usage(f"--security is not supported with {self.title}", "use Kafka 3.3 or later with KRaft")
+        if self.spec.testbed == LOOPBACK and (self.mode == ZOOKEEPER or not release.since("3.9")):  # earlier controllers cannot advertise the proxy
+            raise usage(f"{self.title} needs network namespaces", "use Kafka 3.9 or later with KRaft, or run as root")
         if self.spec.compression == "zstd" and not release.since("2.1"):
             raise usage("--compression zstd: Kafka before 2.1 does not support it")
         if self.spec.client == "java" and not release.since("2.1") and not self.spec.client_version.startswith(("0.", "1.", "2.", "3.")):
@@ -165,7 +168,7 @@ class KafkaBroker(Target):
 
     def node(self, run: Path, node: int) -> dict:
         log = str(self.log(run, node))
-        port = layout.CONTROLLER_PORT if node in self.metadata_nodes() else layout.CLIENT_PORT
+        port = self.spec.addresses.port(CONTROLLER if node in self.metadata_nodes() else CLIENT)
         return {"id": f"n{node}", "kind": "node", "argv": self._argv(self.kafka, run, node), "cwd": str(self.folder(run, node)), "stdout": log, "stderr": log,
                 "port": port, "ready_timeout_ms": self.start_s * 1000, "clean_codes": [0, SIGTERM_EXIT], "startup_failure": STARTUP_FAILURE, "wait": True}
 
@@ -195,7 +198,7 @@ class KafkaBroker(Target):
             config["nodes"] = [{"id": node["id"], "client": node["client"]} for node in config["nodes"]]
         if self.mode == ZOOKEEPER:
             return config | {"partitions": False}
-        config["nodes"] += [{"id": n, "control": f"{self.address(n)}:{layout.CONTROLLER_PORT}"} for n in self.metadata_nodes()]
+        config["nodes"] += [{"id": n, "control": self.spec.addresses.listening(n, CONTROLLER)} for n in self.metadata_nodes()]
         return config
 
     def watchers(self, run: Path) -> list[dict]:

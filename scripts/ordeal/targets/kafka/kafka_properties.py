@@ -1,24 +1,26 @@
 """The server.properties of an Apache Kafka node."""
 
+import itertools
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 from ordeal import layout
+from ordeal.config.addresses import CLIENT, CONTROLLER, REPLICATION
 from ordeal.config.spec import PAGE_CACHE, Spec
 from ordeal.situations.composed import MOVE_LOGS
 
 
 def voters_of(spec: Spec, dedicated: Sequence[int] = ()) -> list[str]:
     voters = dedicated or range(1, min(spec.nodes, layout.VOTERS_MAX) + 1)
-    return [f"{node}@{layout.node_address(node)}:{layout.CONTROLLER_PORT}" for node in voters]
+    return [f"{node}@{spec.addresses.advertised(node, CONTROLLER)}" for node in voters]
 
 
 def broker_properties(spec: Spec, node: int, directory: Path) -> dict[str, str]:
     """Returns the properties that KRaft and ZooKeeper have in common."""
-    address, replicas, in_sync = layout.node_address(node), str(min(3, spec.nodes)), str(min(2, spec.nodes))
+    replicas, in_sync = str(min(3, spec.nodes)), str(min(2, spec.nodes))
     return {
         "broker.rack": f"r{node}",
-        "listeners": f"CLIENT://{address}:{layout.CLIENT_PORT},REPLICATION://{address}:{layout.REPLICATION_PORT}",
+        **spec.addresses.listeners(node, (CLIENT, REPLICATION)),
         "listener.security.protocol.map": "CLIENT:PLAINTEXT,REPLICATION:PLAINTEXT,CONTROLLER:PLAINTEXT",
         "inter.broker.listener.name": "REPLICATION",
         "log.dirs": ",".join(str(directory / name) for name in ("data", *["data2"] * any(MOVE_LOGS in one for one in spec.rounds))),
@@ -38,15 +40,15 @@ def broker_properties(spec: Spec, node: int, directory: Path) -> dict[str, str]:
 def properties(spec: Spec, node: int, directory: Path, dynamic_quorum: bool = False, dedicated: Sequence[int] = ()) -> dict[str, str]:
     """Returns the properties of a KRaft node. `dedicated` are the nodes that are only controllers."""
     voters, common = voters_of(spec, dedicated), broker_properties(spec, node, directory)
-    listeners = {} if node in dedicated else {"broker": common["listeners"]}
+    roles: dict[str, tuple[str, ...]] = {} if node in dedicated else {"broker": (CLIENT, REPLICATION)}
     if any(voter.startswith(f"{node}@") for voter in voters):
-        listeners["controller"] = f"CONTROLLER://{layout.node_address(node)}:{layout.CONTROLLER_PORT}"
+        roles["controller"] = (CONTROLLER,)
     servers = ",".join(voter.partition("@")[2] for voter in voters)
     return {
         **common,
         "node.id": str(node),
-        "process.roles": ",".join(listeners),
-        "listeners": ",".join(listeners.values()),
+        "process.roles": ",".join(roles),
+        **spec.addresses.listeners(node, tuple(itertools.chain(*roles.values()))),
         "controller.listener.names": "CONTROLLER",
         **({"controller.quorum.bootstrap.servers": servers} if dynamic_quorum else {"controller.quorum.voters": ",".join(voters)}),
         **spec.settings,

@@ -1,0 +1,41 @@
+// Finds the host of a connection on loopback, where all have the same source address, by the process that has its
+// socket open. That needs no privileges and no help from the program.
+#pragma once
+
+#include <sys/types.h>
+
+#include <list>
+#include <map>
+#include <string>
+
+#include "faults/real/sockets.h"
+
+namespace ordeal::nemesis {
+
+// Returns the inode of the socket that connects `from` to `to`, or 0 if its process has closed it.
+Result<ino_t> inode_of_connection(Place from, Place to);
+
+class SocketOwners {
+ public:
+  // The processes of `controller`, which has started the nemesis, belong to the harness's host.
+  SocketOwners(pid_t controller, pid_t nemesis) : controller_(controller), nemesis_(nemesis) {}
+
+  void add(pid_t supervisor, const std::string& host) { supervisors_[supervisor] = host; }
+  // Returns an empty string if no process of the trial has the socket.
+  std::string host_of(ino_t socket);
+
+ private:
+  struct Known {
+    pid_t pid = 0;
+    std::string host;
+  };
+
+  void find_new_processes();
+
+  pid_t controller_;
+  pid_t nemesis_;
+  std::map<pid_t, std::string> supervisors_;
+  std::list<Known> known_;  // those that have connected most recently come first
+};
+
+}  // namespace ordeal::nemesis
