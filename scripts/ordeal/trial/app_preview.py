@@ -1,6 +1,7 @@
 """Shows for --dry-run how a trial would start an application, without starting it, contacting a cluster or writing a run."""
 
 import argparse
+import contextlib
 import os
 import shlex
 from pathlib import Path
@@ -9,12 +10,13 @@ from typing import Any
 from ordeal import credentials, paths, targets
 from ordeal.app import inputs
 from ordeal.app.declared.declaration import App, Source, maker
+from ordeal.app.running import shared_network
 from ordeal.app.running.instances import SECRETS, Instances
 from ordeal.app.schemas import formats
 from ordeal.config.spec import Spec
 from ordeal.errors import usage
 from ordeal.terminal import Terminal, count
-from ordeal.trial import options
+from ordeal.trial import options, testbeds
 
 HIDDEN = "********"
 UNKNOWN_BROKERS = "BROKER:PORT"
@@ -32,9 +34,13 @@ def resolve(arguments: argparse.Namespace) -> Spec:
 
 def describe(spec: Spec) -> dict[str, Any]:
     """The environment and the configuration file are those of the first instance."""
+    with contextlib.ExitStack() as reservations:
+        testbeds.reserve(spec, reservations)
     app, target = App.of(spec.app), targets.find(spec.target)(spec)
+    if spec.addresses.is_loopback:
+        shared_network.fit(app, spec.addresses)
     bootstrap = target.bootstrap() if target.controlled else spec.target_options.get("bootstrap", UNKNOWN_BROKERS)
-    instances = Instances(app, Path(spec.out or paths.runs_dir() / "RUN", "app"), bootstrap)
+    instances = Instances(app, Path(spec.out or paths.runs_dir() / "RUN", "app"), bootstrap, spec.addresses)
     if target.controlled:
         target.security_settings()
     else:

@@ -78,7 +78,7 @@ def test_the_broker_serves(system):
         ("ordeal test", 64, "in a clone"),
         ("ordeal corpus --record", 64, "in a clone"),
         ("ordeal run --client python", 3, "-m pip install confluent-kafka"),
-        ("unshare -U ordeal run", 3, "run as root"),  # a user without a mapped id cannot create another namespace
+        ("unshare -U ordeal run --testbed namespaces", 3, "run as root"),  # a user without a mapped id cannot create another namespace
     ],
 )
 def test_an_unusable_setup_gets_advice(system, script, code, message):
