@@ -65,7 +65,8 @@ class ProxyDelay final : public LinkFault {
     const auto is_over = [this] {
       if (std::ranges::any_of(probes_, [](const ProxyProbe& one) { return one.has_arrived(); }))
         first_arrival_ = std::min(first_arrival_, now());
-      return std::ranges::all_of(probes_, [this](const ProxyProbe& one) { return one.has_arrived() || is_blocked(one.link); });
+      return std::ranges::all_of(probes_,
+                                 [this](const ProxyProbe& one) { return one.has_arrived() || is_blocked(one.link); });
     };
     when(is_over, step.params.by + step.params.jitter + kProbeTimeout, [this, sent, done](bool have_arrived) {
       links_ = std::exchange(probes_, {}).size();

@@ -32,7 +32,7 @@ class LinkTable {
   [[nodiscard]] const std::map<PortCut, std::uint64_t>& withheld() const { return withheld_; }  // segments, by cut
 
   void add_delay(const std::string& id, Delay delay) { delays_[id] = std::move(delay); }
-  std::uint64_t remove_delay(const std::string& id);  // returns how many segments it has delayed
+  std::uint64_t remove_delay(const std::string& id);               // returns how many segments it has delayed
   Duration delay_next(const PortCut& direction, bool is_counted);  // of the next segment
 
  private:

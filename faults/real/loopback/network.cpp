@@ -33,11 +33,16 @@ Status check_socket_lookup(Place listener) {
 
 Result<std::vector<Door>> open_loopback_doors(const std::vector<Host>& hosts, const LoopbackSetup& setup) {
   std::vector<Door> doors;
-  const auto open = [&](Place at, const Host& server, std::uint16_t port, sim::Protocol protocol, std::uint16_t usual) -> Status {
+  const auto open = [&](Place at, const Host& server, std::uint16_t port, sim::Protocol protocol,
+                        std::uint16_t usual) -> Status {
     Fd socket = listen_at(at);
     if (!socket) return fail_errno(fmt::format("listening on port {} for {}", at.port, server.id));
     if (doors.empty()) ORDEAL_TRY(check_socket_lookup(at));
-    doors.push_back({.listener = std::move(socket), .node = server.id, .broker = {server.address, port}, .protocol = protocol, .usual_port = usual});
+    doors.push_back({.listener = std::move(socket),
+                     .node = server.id,
+                     .broker = {server.address, port},
+                     .protocol = protocol,
+                     .usual_port = usual});
     return {};
   };
   using enum plan::ListenerClass;
@@ -189,8 +194,9 @@ ProbeReport LoopbackNetwork::measure(const Prober::Expectation& expected) const 
   }
   report.as_expected = report.evidence.empty();
   if (report.as_expected) {
-    report.evidence = fmt::format("probes through the proxy: {} of {} blocked as planned, the others arrived ({:.1f} ms)",
-                                  closed, 2 * cells.size(), ms(now() - start));
+    report.evidence =
+        fmt::format("probes through the proxy: {} of {} blocked as planned, the others arrived ({:.1f} ms)", closed,
+                    2 * cells.size(), ms(now() - start));
   }
   return report;
 }

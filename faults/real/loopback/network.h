@@ -19,7 +19,7 @@ struct LoopbackSetup {
   std::uint16_t first_port = 0;  // of each broker's three listeners; the proxy has the door_port() of each
   sim::Protocol brokers = sim::Protocol::kafka;
   sim::Protocol controllers = sim::Protocol::kafka;
-  std::vector<Place> aliases;  // further addresses of the first broker
+  std::vector<Place> aliases;                     // further addresses of the first broker
   std::map<std::string, std::uint16_t> services;  // their ports, by host; the proxy has the door_port() of first_port
 };
 
@@ -41,15 +41,17 @@ class LoopbackNetwork final : public LinkFilter {
   [[nodiscard]] const std::set<PortCut>& cuts() const override { return cuts_; }
   Result<std::map<PortCut, std::uint64_t>> dropped() override;
 
-  Status add_process(const std::string& host, pid_t supervisor) const;
-  Status set_listening(const std::string& host, bool is_on) const;  // the proxy refuses connections to a dead server
+  [[nodiscard]] Status add_process(const std::string& host, pid_t supervisor) const;
+  [[nodiscard]] Status set_listening(const std::string& host,
+                                     bool is_on) const;  // the proxy refuses connections to a dead server
   // Resets the connections on these links at the sending end, or at both. Returns how many.
-  Result<int> reset(const std::set<PortCut>& links, bool both_ends) const;
-  Status delay(const std::string& id, const std::set<PortCut>& links, Duration by, Duration jitter) const;
-  Result<std::uint64_t> end_delay(const std::string& id) const;  // returns how many segments it has delayed
+  [[nodiscard]] Result<int> reset(const std::set<PortCut>& links, bool both_ends) const;
+  [[nodiscard]] Status delay(const std::string& id, const std::set<PortCut>& links, Duration by, Duration jitter) const;
+  [[nodiscard]] Result<std::uint64_t> end_delay(
+      const std::string& id) const;  // returns how many segments it has delayed
 
   // When this returns, the proxy has forwarded every byte that no fault holds back.
-  Result<std::vector<ProxyProbe>> probe(const std::vector<PortCut>& links, bool with_delays) const;
+  [[nodiscard]] Result<std::vector<ProxyProbe>> probe(const std::vector<PortCut>& links, bool with_delays) const;
   [[nodiscard]] ProbeReport measure(const Prober::Expectation& expected) const;
 
  private:

@@ -19,7 +19,9 @@ struct Packet {
 Status send_packet(int channel, const Packet& packet);
 Result<Packet> receive_packet(int channel);
 
-inline void to_json(nlohmann::json& out, const PortCut& cut) { out = nlohmann::json::array({cut.from, cut.to, cut.port}); }
+inline void to_json(nlohmann::json& out, const PortCut& cut) {
+  out = nlohmann::json::array({cut.from, cut.to, cut.port});
+}
 inline void from_json(const nlohmann::json& in, PortCut& cut) { cut = {in.at(0), in.at(1), in.at(2)}; }
 
 }  // namespace ordeal::nemesis

@@ -1,6 +1,6 @@
 #include "faults/real/loopback/owners.h"
 
-#include <dirent.h>
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <linux/inet_diag.h>
 #include <linux/netlink.h>
@@ -8,29 +8,25 @@
 
 #include <algorithm>
 #include <array>
-#include <memory>
+#include <filesystem>
 #include <set>
 
+#include "faults/plan/text.h"
 #include "faults/real/process_tree.h"
 #include "faults/real/switch.h"
 
 namespace ordeal::nemesis {
 namespace {
 
-// Returns nothing if the process has exited, or hides its descriptors.
-std::optional<bool> has_socket(pid_t pid, ino_t socket) {
-  const std::unique_ptr<DIR, int (*)(DIR*)> directory(::opendir(fmt::format("/proc/{}/fd", pid).c_str()), ::closedir);
-  if (!directory) return std::nullopt;
-  const int at = ::dirfd(directory.get());
-  const std::string wanted = fmt::format("socket:[{}]", socket);
+constexpr int kFreeDescriptors = 32;
+
+std::string target_of(int directory, int descriptor) {
   std::array<char, 32> target{};
-  // NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread has this stream
-  while (const dirent* entry = ::readdir(directory.get())) {
-    const ssize_t size = at < 0 ? 0 : ::readlinkat(at, entry->d_name, target.data(), target.size());
-    if (size > 0 && std::string_view(target.data(), static_cast<std::size_t>(size)) == wanted) return true;
-  }
-  return false;
+  const ssize_t size = ::readlinkat(directory, std::to_string(descriptor).c_str(), target.data(), target.size());
+  return {target.data(), static_cast<std::size_t>(std::max<ssize_t>(size, 0))};
 }
+
+std::string descriptors_of(pid_t pid) { return fmt::format("/proc/{}/fd", pid); }
 
 }  // namespace
 
@@ -62,20 +58,48 @@ Result<ino_t> inode_of_connection(Place from, Place to) {
   return response.header.nlmsg_type == SOCK_DIAG_BY_FAMILY ? response.socket.idiag_inode : 0;
 }
 
-std::string SocketOwners::host_of(ino_t socket) {
-  std::set<pid_t> searched;
-  for (const bool is_retry : {false, true}) {
-    if (is_retry) find_new_processes();
-    for (auto at = known_.begin(); at != known_.end();) {
-      const std::optional<bool> has = searched.insert(at->pid).second ? has_socket(at->pid, socket) : false;
-      if (has == true) {
-        known_.splice(known_.begin(), known_, at);
-        return at->host;
-      }
-      at = has ? std::next(at) : known_.erase(at);
-    }
+bool SocketOwners::has_among_likely(Known& process, const std::string& target) {
+  const Fd directory(::open(descriptors_of(process.pid).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  process.is_gone = !directory;
+  return directory &&
+         std::ranges::any_of(process.likely, [&](int one) { return target_of(directory.get(), one) == target; });
+}
+
+bool SocketOwners::has_among_all(Known& process, const std::string& target) {
+  const Fd directory(::open(descriptors_of(process.pid).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  std::set<int> taken;
+  std::error_code error;
+  for (std::filesystem::directory_iterator entry(descriptors_of(process.pid), error), end; !error && entry != end;
+       entry.increment(error)) {
+    taken.insert(plan::parse_int<int>(entry->path().filename().string()).value_or(0));
   }
-  return {};
+  process.is_gone = !directory;
+  process.likely.clear();
+  bool has = false;
+  for (const int descriptor : taken) {
+    const std::string found = target_of(directory.get(), descriptor);
+    if (found.starts_with("socket:")) process.likely.push_back(descriptor);
+    has |= found == target;
+  }
+  for (int descriptor = 0, free = 0; free < kFreeDescriptors; ++descriptor) {
+    if (taken.contains(descriptor)) continue;
+    process.likely.push_back(descriptor);
+    ++free;
+  }
+  return has;
+}
+
+std::string SocketOwners::host_of(ino_t socket) {
+  const std::string target = fmt::format("socket:[{}]", socket);
+  auto owner = std::ranges::find_if(known_, [&](Known& one) { return has_among_likely(one, target); });
+  if (owner == known_.end()) {
+    known_.remove_if([](const Known& one) { return one.is_gone; });
+    find_new_processes();
+    owner = std::ranges::find_if(known_, [&](Known& one) { return has_among_all(one, target); });
+  }
+  if (owner == known_.end()) return {};
+  known_.splice(known_.begin(), known_, owner);
+  return owner->host;
 }
 
 void SocketOwners::find_new_processes() {
@@ -92,7 +116,7 @@ void SocketOwners::find_new_processes() {
   // A supervisor has no sockets.
   std::erase_if(hosts, [&](const auto& entry) { return parents.contains(entry.first); });
   for (const Known& one : known_) hosts.erase(one.pid);
-  for (const auto& [pid, host] : hosts) known_.push_back({pid, host});
+  for (const auto& [pid, host] : hosts) known_.push_front({.pid = pid, .host = host, .likely = {}});
 }
 
 }  // namespace ordeal::nemesis

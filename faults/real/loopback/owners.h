@@ -7,6 +7,7 @@
 #include <list>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "faults/real/sockets.h"
 
@@ -28,8 +29,14 @@ class SocketOwners {
   struct Known {
     pid_t pid = 0;
     std::string host;
+    // A new socket gets the lowest free descriptor. These were sockets or the lowest free ones at the last full search.
+    // A broker has thousands of others.
+    std::vector<int> likely;
+    bool is_gone = false;  // it has exited, or hides its descriptors
   };
 
+  static bool has_among_likely(Known& process, const std::string& target);
+  static bool has_among_all(Known& process, const std::string& target);
   void find_new_processes();
 
   pid_t controller_;

@@ -17,7 +17,8 @@ Session::Session(Fd client, Fd broker, const Route& route, MessageRules& rules, 
                  std::optional<FetchTap> tap)
     : route_(route),
       links_(links),
-      ends_{{{std::move(client), route.link, {}}, {std::move(broker), {route.link.to, route.link.from, route.link.port}, {}}}},
+      ends_{{{std::move(client), route.link, {}},
+             {std::move(broker), {route.link.to, route.link.from, route.link.port}, {}}}},
       talk_(route.link.from, route.link.to, route.protocol, rules, route.link.port),
       tap_(std::move(tap)) {}
 

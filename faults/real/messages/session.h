@@ -1,4 +1,5 @@
-// The two sockets of a connection that the proxy carries. What arrives passes its link first, and then the conversation.
+// The two sockets of a connection that the proxy carries. What arrives passes its link first, and then the
+// conversation.
 #pragma once
 
 #include <poll.h>

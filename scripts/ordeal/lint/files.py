@@ -14,7 +14,7 @@ OLD_FILES = "scripts/ordeal/lint/old_files.txt"
 CEILING = 1165  # the maximum length of OLD_FILES, which never increases: fix a new file instead of listing it
 
 CPP = (".h", ".hpp", ".cpp", ".cc")
-TEST_DIRECTORIES = ("scripts/tests/", "scripts/trials/")
+TEST_DIRECTORIES = ("scripts/tests/", "scripts/trials/", "faults/real/nemesis_tests/")
 
 
 @dataclass(frozen=True)

@@ -54,7 +54,10 @@ class Instances:
         ]
         return [
             *({"id": host_of(n), "ip": address} | self._name(n) for address, n in self.by_address.items()),
-            *({"id": f"c{FIRST_SERVICE + n}", "ip": services.address_of(n, self.addresses), **fields} for n, fields in enumerate(others, 1)),
+            *(
+                {"id": f"c{FIRST_SERVICE + n}", "ip": services.address_of(n, self.addresses), **fields}
+                for n, fields in enumerate(others, 1)
+            ),
         ]
 
     def url(self, instance: int, target: str) -> tuple[str, str]:
