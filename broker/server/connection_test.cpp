@@ -197,12 +197,14 @@ env::Task<> drain_with_one_running(ServerWorld* world, bool* closed) {
 
 TEST_CASE("replies leave in the order of the requests, also when a long poll is first") {
   ServerWorld world;
+  world.metadata->add_topic("t", 1);
   world.run(long_poll_then_metadata(&world));
 }
 
 TEST_CASE("pipelined produces reach the log in order under any schedule") {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     ServerWorld world({}, seed);
+    world.metadata->add_topic("t", 1);
     world.run(many_produces(&world, 40));
     REQUIRE(world.partitions->appended.size() == 40);
     for (int i = 0; i < 40; ++i) CHECK(world.partitions->appended[static_cast<std::size_t>(i)] == i);
@@ -211,18 +213,22 @@ TEST_CASE("pipelined produces reach the log in order under any schedule") {
 
 TEST_CASE("records of any size arrive between the fields around them") {
   ServerWorld world;
+  world.metadata->add_topic("t", 1);
   world.run(large_fetches(&world));
 }
 
 TEST_CASE("reading pauses while too many requests are unanswered") {
   ServerWorld world({{"ordeal.max.in.flight.requests.per.connection", "5"}});
+  world.metadata->add_topic("t", 1);
   world.run(bounded(&world, 5, 12));
 }
 
 TEST_CASE("without that setting writes go on, as far as their number and their bytes allow") {
   ServerWorld small;
+  small.metadata->add_topic("t", 1);
   small.run(bounded(&small, 1024, 1030));
   ServerWorld large;
+  large.metadata->add_topic("t", 1);
   large.run(bounded(&large, 83, 84, 200'000));
   large.partitions->appended.clear();
   large.run(bounded(&large, 64, 65, 300'000));
@@ -286,6 +292,7 @@ TEST_CASE("a cluster may be held at the first transaction protocol") {
 
 TEST_CASE("acks=0 has no answer, and a failure closes the connection") {
   ServerWorld world;
+  world.metadata->add_topic("t", 1);
   world.run(silent_produce(&world));
 }
 
@@ -352,6 +359,7 @@ TEST_CASE("a server whose clients wait for a place stops all the same") {
 
 TEST_CASE("draining lets running requests end and takes no more") {
   ServerWorld world;
+  world.metadata->add_topic("t", 1);
   bool closed = false;
   world.run(drain_with_one_running(&world, &closed));
   CHECK(closed);

@@ -122,6 +122,7 @@ TEST_CASE("Metadata creates a topic that is asked for, once, unless client or br
 
 TEST_CASE("Produce: answers of each partition, the leader's whereabouts, refused acks and transactions") {
   ServerWorld world;
+  world.metadata->add_topic("t", 5);
   wire::ProduceRequest request;
   request.acks = -1;
   request.timeout_ms = 777;
@@ -158,6 +159,25 @@ TEST_CASE("Produce: answers of each partition, the leader's whereabouts, refused
   CHECK(ask(world, 7, request).responses.at(0).partition_responses.at(0).error_code ==
         ErrorCode::invalid_required_acks);
   CHECK(world.partitions->appended.size() == before);
+}
+
+TEST_CASE("Produce: a name means the topic of the latest metadata, even if the replicas still have a deleted one") {
+  ServerWorld world;
+  world.metadata->add_topic("t", 1);
+  wire::ProduceRequest request;
+  request.acks = -1;
+  request.topic_data.resize(1);
+  request.topic_data[0].partition_data.resize(1);
+  const auto error = [&](const std::string& name) {
+    request.topic_data[0].name = name;
+    return ask(world, 9, request).responses.at(0).partition_responses.at(0).error_code;
+  };
+  CHECK(error("deleted") == ErrorCode::unknown_topic_or_partition);
+  CHECK(world.partitions->last_append.requests.empty());
+  CHECK(error("t") == ErrorCode::none);
+  CHECK(world.partitions->last_append.requests.at(0).at.topic_id == FakeMetadata::topic_id(1));
+  world.partitions->append_result.error = ErrorCode::unknown_topic_id;
+  CHECK(error("t") == ErrorCode::unknown_topic_or_partition);
 }
 
 TEST_CASE("Produce: a batch that needs a guard is asked about first, and refused while nobody can be asked") {

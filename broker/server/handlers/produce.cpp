@@ -174,6 +174,19 @@ Refusals internal_topics(const Services& services, const replica::AppendParams& 
   return refusals;
 }
 
+// The replicas follow the metadata with a delay. Meanwhile, a name must not lead to a topic that has been deleted.
+void resolve_names(const Services& services, replica::AppendParams& params, Refusals& refusals) {
+  const meta::ImagePtr image = services.metadata.image();
+  for (std::size_t i = 0; i < params.requests.size(); ++i) {
+    replica::PartitionRef& at = params.requests[i].at;
+    if (!at.topic_id.is_zero()) continue;
+    if (const meta::TopicPtr topic = image->topic(at.topic))
+      at.topic_id = topic->id;
+    else
+      refusals.emplace(i, refused(ErrorCode::unknown_topic_or_partition));
+  }
+}
+
 // All batches of a transactional request have one producer.
 ProducerId producer_of(const replica::AppendParams& params) {
   if (params.requests.empty()) return kNoProducerId;
@@ -229,6 +242,7 @@ env::Task<wire::ProduceResponse> produce(Services& services, const Call& call, w
     results.assign(count, refused(fault));
   } else {
     Refusals refusals = internal_topics(services, params);
+    resolve_names(services, params, refusals);
     if (request.transactional_id) co_await admit(services, call, *request.transactional_id, params, refusals);
     results = co_await append_others(services, std::move(params), std::move(refusals));
   }
@@ -243,6 +257,8 @@ env::Task<wire::ProduceResponse> produce(Services& services, const Call& call, w
     out.topic_id = topic.topic_id;
     for (const auto& partition : topic.partition_data) {
       if (call.version >= kProducesById && topic.topic_id.is_zero()) results[at].error = ErrorCode::unknown_topic_id;
+      if (call.version < kProducesById && results[at].error == ErrorCode::unknown_topic_id)
+        results[at].error = ErrorCode::unknown_topic_or_partition;
       out.partition_responses.push_back(to_answer(partition.index, std::move(results[at++]), leaders));
     }
     response.responses.push_back(std::move(out));
