@@ -7,7 +7,7 @@ from app_recording import DECLARED, ID, Recording, explanation, violated
 
 from ordeal.app.declared import steps
 from ordeal.app.recorded import stored
-from ordeal.app.recorded.evidence import Absence, Calm, LastActivity, Stall, StepRun
+from ordeal.app.recorded.evidence import Absence, Calm, Diversion, LastActivity, Stall, StepRun
 from ordeal.app.running import step_runner
 
 ACTIVITY = LastActivity(1, "Produce", 1500, ["boom"], [("app-in", 0)])
@@ -67,6 +67,21 @@ def test_dead_letters_of_the_calm_period_are_compared_with_the_warm_up(early, la
     recording.commit(40)
     found = recording.assess("at-least-once", faults_from_ms=from_ms, calm=Calm(from_ms, 126, not has_waited, has_waited, ()))
     assert found.verdict == verdict and violated(found) == ({"app-output-recovery": late} if verdict == "fail" else {})
+
+
+@pytest.mark.parametrize(("diverted", "expected"), [(20, {"app-output-recovery": 20}), (2, {})])
+def test_a_diversion_that_a_restart_has_ended_belongs_to_its_step(diverted, expected):
+    recording, starts_ms = Recording(outputs=[replace(DECLARED, alternatives=["errors"])]), []
+    for serial in range(60):
+        starts_ms += [recording.now + 1] * (serial % 20 == 0)
+        recording.input(serial)
+        recording.output(serial, topic="errors" if 20 <= serial < 20 + diverted else "app-out")
+    recording.commit(60)
+    _, began_ms, ended_ms = starts_ms
+    runs = [StepRun("guilty", "", "", began_ms, ended_ms), StepRun("kill", "", "", ended_ms + 2000, recording.now)]
+    periods = {"diversion": Diversion(began_ms, ended_ms, 121), "calm": Calm(ended_ms, 5, True, False, ())}
+    found = recording.assess("at-least-once", faults_from_ms=began_ms, steps=runs, **periods)
+    assert violated(found) == expected and (found.verdict == "pass" or "Step guilty" in explanation(found))
 
 
 def test_steps_that_are_left_out_raise_no_doubt_unless_nothing_of_a_pattern_remains():

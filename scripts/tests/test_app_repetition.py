@@ -13,7 +13,7 @@ from ordeal.app.running import repetition
 STEP, LOST = "Fetch:permanent-error", "app-lost-input"
 
 
-def episode(fault="Fetch failed with X", **more):
+def episode(fault="Fetch failed with X", missed="", **more):
     """An input is lost in the second of two steps."""
     recording = Recording(0)
     recording.assign(1)
@@ -24,7 +24,7 @@ def episode(fault="Fetch failed with X", **more):
     recording.output(0, 2)
     recording.fault("app.request", "c101", 50, fault)
     recording.commit(3)
-    runs = [StepRun("pause", "", "", 1000, began_ms), StepRun(STEP, "", "", began_ms, recording.now)]
+    runs = [StepRun("pause", "", "", 1000, began_ms), StepRun(STEP, "its own fault", missed, began_ms, recording.now)]
     found = recording.assess("at-least-once", acks=[-1], steps=runs, **more)
     return found.episodes(found.violated[0])[0]
 
@@ -76,3 +76,8 @@ def test_a_repetition_is_stored_with_the_evidence(tmp_path):
     (tmp_path / "app").mkdir()
     stored.write(replace(Recording(1).evidence(), repetition=Repetition(STEP, [LOST])), tmp_path)
     assert stored.read(tmp_path).repetition == Repetition(STEP, (LOST,))
+
+
+@pytest.mark.parametrize(("missed", "shown"), [("", "its own fault"), ("no request", "it began, but was not reached (no request)")])
+def test_a_step_that_was_not_reached_is_not_described_as_if_it_had_been(missed, shown):
+    assert f"Step {STEP}: {shown}." in episode(missed=missed)["story"]

@@ -48,9 +48,10 @@ def test_a_batch_in_a_dead_letter_topic_is_not_lost(tmp_path):
     assert "went to errors instead of app-out" in output
 
 
-def test_a_circuit_breaker_that_never_closes_has_not_recovered(tmp_path):
-    output = run(tmp_path, 1, *SMALL, command=loop(tmp_path, *STUCK_BREAKER), steps=["Produce:invalid-record"], patience_s=15)
-    assert "still sent to a dead-letter topic" in output
+def test_a_circuit_breaker_that_never_closes_has_not_recovered_although_a_kill_resets_it(tmp_path):
+    steps = ["Produce:invalid-record", "Produce:restart-before"]
+    output = run(tmp_path, 1, *SMALL, command=loop(tmp_path, *STUCK_BREAKER), steps=steps, patience_s=15)
+    assert "still sent to a dead-letter topic" in output and "step Produce:invalid-record:" in output
 
 
 def test_an_instance_that_works_only_for_a_moment_has_not_recovered(tmp_path):

@@ -263,7 +263,7 @@ class Assessment:
         around = [f"Faults at that time: {done}." if then else "No fault was active at that time."] if with_faults else []
         around = [] if first.absence else around  # it is not known when the instance left
         if step:
-            around.insert(0, f"Step {step.name}: {step.description}.")
+            around.insert(0, f"Step {step.name}: {f'it began, but was not reached ({step.missed})' if step.missed else step.description}.")
             again = self.steps.advice(part.of, step)
         is_confirmed = with_faults and self.steps.is_confirmed(part.of, step)
         is_fact = is_confirmed or not isinstance(explanation.cause, Suspected)

@@ -238,17 +238,23 @@ def is_diversion(elsewhere: int, inputs: int, usually_elsewhere: int, usual_inpu
     return elsewhere / max(1, inputs) > 2 * usually_elsewhere / max(1, usual_inputs) + DIVERSION_MARGIN
 
 
-def diversions(evidence: Evidence) -> Iterator[Finding]:
-    """Yields the inputs of the calm period that ended in a dead-letter topic, if their share is far above that of the warm-up."""
-    poisoned, from_ms = set(evidence.poisoned), evidence.calm.from_ms if evidence.calm else 0
+def calm_diversions(evidence: Evidence) -> Iterator[Finding]:
+    return _diversions(evidence, evidence.calm.from_ms if evidence.calm else 0, sys.maxsize)
+
+
+def _diversions(evidence: Evidence, from_ms: int, to_ms: int) -> Iterator[Finding]:
+    """Yields the inputs of an interval that ended in a dead-letter topic, if their share is far above that of the warm-up."""
+    poisoned = set(evidence.poisoned)
     for to, name in enumerate(evidence.destinations) if from_ms else ():
         written = [one for one in evidence.visible_inputs if evidence.count(one, to) and one.id not in poisoned]
         diverted = {one.id for one in written if all(output.place.topic != name for output in evidence.visible_outputs[to, one.id])}
-        early, late = [one.id for one in written if evidence.is_processed_in_warmup(one, to)], [o for o in written if o.time_ms >= from_ms]
+        early = [one.id for one in written if evidence.is_processed_in_warmup(one, to)]
+        late = [one for one in written if from_ms <= one.time_ms < to_ms]
         found = [Finding(one, one.time_ms, one.time_ms, to, evidence.visible_outputs[to, one.id]) for one in late if one.id in diverted]
         yield from found if is_diversion(len(found), len(late), len(diverted.intersection(early)), len(early)) else ()
 
 
 def lasting_diversions(evidence: Evidence) -> Iterator[Finding]:
     """A circuit breaker may stay open for a while, so only a diversion that has outlasted the recovery timeout is a violation."""
-    return diversions(evidence) if evidence.calm and evidence.calm.is_diverting else iter(())
+    yield from _diversions(evidence, evidence.diversion.from_ms, evidence.diversion.to_ms) if evidence.diversion else ()
+    yield from calm_diversions(evidence) if evidence.calm and evidence.calm.is_diverting else ()

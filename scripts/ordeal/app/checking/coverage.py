@@ -170,13 +170,13 @@ def doubts_of_calm(evidence: Evidence) -> list[str]:
 
 
 def doubts_of_diversion(evidence: Evidence) -> list[str]:
-    if (first := next(checks.diversions(evidence), None)) and not next(checks.lasting_diversions(evidence), None):
+    if not (evidence.calm and evidence.calm.is_diverting) and (first := next(checks.calm_diversions(evidence), None)):
         return [f"after the faults, more inputs went to {first.outputs[0].place.topic} than in the warm-up, which may be temporary"]
     return []
 
 
 def has_dead_letters(evidence: Evidence) -> bool:
-    return bool(evidence.calm) and any(map(evidence.is_dead_letter, evidence.outputs))
+    return bool(evidence.calm or evidence.diversion) and any(map(evidence.is_dead_letter, evidence.outputs))
 
 
 def doubts_of_naming(evidence: Evidence) -> list[str]:

@@ -162,10 +162,13 @@ class Explainer:
         return Explanation(what, notes=self._of_stall(finding.stall, one.instance))
 
     def diverted(self, finding: Finding) -> Explanation:
-        assert self.evidence.calm
-        usual, after = self.evidence.destinations[finding.destination], seconds(self.evidence.calm.waited_s)
+        in_step = self.evidence.diversion_at(finding.input.time_ms)
+        period = in_step or self.evidence.calm
+        assert period
+        usual, after = self.evidence.destinations[finding.destination], seconds(period.waited_s)
         what = f"{self._input(finding.input)} went to {finding.outputs[0].place} instead of {usual}."
-        return Explanation(f"{what} The cluster had been healthy for about {after}.", regardless_of_faults=True)
+        notes = [f"Ordeal restarted the application at {self._at(in_step.to_ms)}."] if in_step else []
+        return Explanation(f"{what} The cluster had been healthy for about {after}.", notes=notes, regardless_of_faults=not in_step)
 
     def _of_stall(self, stall: Stall, instance: int = 0) -> list[str]:
         lines = self._last_activities(stall, instance)

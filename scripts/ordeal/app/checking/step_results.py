@@ -18,10 +18,10 @@ class StepResults:
         self._begun = [run for run in self._evidence.steps if run.from_ms]
 
     def step_of(self, of: Property, finding: Finding) -> StepRun | None:
-        if of is DIVERTED:
+        if of is DIVERTED and not self._evidence.diversion_at(finding.input.time_ms):
             return None  # any step may have begun it
         if of in OF_RECOVERY:  # a stall may have been noticed only in a later step
-            began_ms = finding.from_ms if finding.absence else finding.to_ms + SLACK_MS
+            began_ms = finding.from_ms if finding.absence or of is DIVERTED else finding.to_ms + SLACK_MS
             return next((run for run in reversed(self._begun) if run.from_ms <= began_ms), None)
         in_ns = self._evidence.monotonic_ns
         at_ns = in_ns(finding.to_ms)

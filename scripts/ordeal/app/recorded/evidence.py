@@ -118,6 +118,14 @@ class Calm(NamedTuple):
     relapses: Sequence[Absence]
 
 
+class Diversion(NamedTuple):
+    """After a step, other topics still got far more records than in the warm-up when the recovery timeout had passed."""
+
+    from_ms: int  # of the last interval that was measured
+    to_ms: int
+    waited_s: float
+
+
 class Repetition(NamedTuple):
     """A second trial, which had only one step."""
 
@@ -187,6 +195,7 @@ class Evidence:
     absences: list[Absence] = field(default_factory=list)
     last_activities: list[LastActivity] = field(default_factory=list)  # of the instances that have not recovered
     stalls: list[Stall] = field(default_factory=list)  # those that a restart has ended
+    diversion: Diversion | None = None  # which a restart has ended
     calm: Calm | None = None
     acks: list[int] = field(default_factory=list)  # the values in the first Produce requests
     isolation_levels: list[int] = field(default_factory=list)  # those in the first Fetch requests
@@ -272,6 +281,9 @@ class Evidence:
 
     def _is_complete(self, one: Input) -> bool:
         return not self.lacking(one) and any(self.count(one, to) for to in range(len(self.destinations)))
+
+    def diversion_at(self, time_ms: int) -> Diversion | None:
+        return self.diversion if self.diversion and self.diversion.from_ms <= time_ms < self.diversion.to_ms else None
 
     def monotonic_ns(self, wall_ms: int) -> int:
         return wall_ms * 10**6 + self.wall_to_monotonic_ns

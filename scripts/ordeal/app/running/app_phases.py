@@ -287,6 +287,7 @@ class AppPhases:
             recovery.begin()
         calm, stall = (None, None) if unhealthy else self._await_calm()
         runs, stalls = (self.steps.finish(), self.steps.stalls) if self.steps else ([], [])
+        diversion = self.steps.diversion if self.steps else None
         self.steps = None
         self._write_markers()
         drain = Drain(self.app, time.monotonic(), stall.waited_s if stall and stall.inputs else 0)
@@ -317,6 +318,7 @@ class AppPhases:
         evidence.cluster_doubts[:0] = doubts
         drain.conclude(evidence, unhealthy)
         evidence.steps, evidence.stalls, evidence.calm, evidence.last_activities = runs, stalls, calm, last_activities
+        evidence.diversion = diversion
         evidence.notes += self._liveness.notes()
         evidence.doubts += doubts_of(runs, self.app.steps, self.spec.repeats_app_steps)
         if recovery:

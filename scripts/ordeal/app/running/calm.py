@@ -1,11 +1,10 @@
 """Ends a trial with a period without faults, in which every instance must stay up and write what it wrote in the warm-up."""
 
 import time
-from collections import Counter, defaultdict
+from collections import defaultdict
 from collections.abc import Collection
-from typing import Any, NamedTuple
+from typing import Any
 
-from ordeal.app.checking.checks import is_diversion
 from ordeal.app.logs import Logs
 from ordeal.app.recorded.evidence import Absence, Calm, Stall
 from ordeal.app.running.collector import Collector
@@ -13,21 +12,11 @@ from ordeal.app.running.drain import TIMEOUTS_MAX
 from ordeal.app.running.progress import Progress
 from ordeal.app.running.recovery import Recovery, session_s, wall_ms
 from ordeal.app.running.stalls import StallDetector
+from ordeal.app.running.traffic import Traffic
 from ordeal.testbed.app_hosts import instance_on
 
 CALM_S, CALM_MAX_S = 5, 30
 RELAPSES_MIN = 3  # fewer may be late effects of the last fault
-
-
-class Traffic(NamedTuple):
-    inputs: int
-    elsewhere: Counter[str]  # the records in topics other than the usual outputs
-
-    @classmethod
-    def of(cls, collector: Collector, logs: Logs) -> "Traffic":
-        app = collector.app
-        declared = {name: logs.sizes[name] for to in app.outputs for name in to.alternatives}
-        return cls(len(collector.sent) + logs.count(one.topic for one in app.inputs), Counter(logs.other_topics(app.topics) | declared))
 
 
 class CalmPeriod:
@@ -82,7 +71,7 @@ class CalmPeriod:
             self._interrupt({one.instance for one in recovery.absences} & self._watched)
         self._must_catch_up = self._must_catch_up and not self._progress.has_passed()
         if self._opened and now - self._opened >= self._length_s():
-            self._was_diverting = self._is_diverting()
+            self._was_diverting = Traffic.of(self._collector, self._logs).is_diverted(self._at_opening, self._warmup)
             self._is_complete, self._opened = not self._was_diverting, 0
         if self._is_complete or (self._is_overdue() and not self._opened):
             return True
@@ -95,11 +84,6 @@ class CalmPeriod:
     def _length_s(self) -> float:
         """An instance that has crashed must outlive its earlier incarnations."""
         return min(CALM_MAX_S, max([CALM_S, *(2 * life_s for some in self._short_lives_s.values() for life_s in some)]))
-
-    def _is_diverting(self) -> bool:
-        now, then, usual = Traffic.of(self._collector, self._logs), self._at_opening, self._warmup
-        grown = now.elsewhere - then.elsewhere
-        return any(is_diversion(many, now.inputs - then.inputs, usual.elsewhere[topic], usual.inputs) for topic, many in grown.items())
 
     def _is_overdue(self) -> bool:
         """An application that is only catching up gets longer."""

@@ -6,13 +6,14 @@ from typing import Any
 
 from ordeal.app.declared import steps
 from ordeal.app.declared.steps import Step
-from ordeal.app.recorded.evidence import Stall, StepRun
+from ordeal.app.recorded.evidence import Diversion, Stall, StepRun
 from ordeal.app.running.liveness import Liveness
 from ordeal.app.running.progress import Progress
 from ordeal.app.running.recovery import Recovery, session_s, wall_ms
 from ordeal.app.running.stalls import StallDetector
 from ordeal.app.running.step_faults import HELD_S, StepFaults
 from ordeal.app.running.topic_feed import TopicFeed
+from ordeal.app.running.traffic import Traffic
 from ordeal.app.running.wire import Wire
 from ordeal.config.spec import Spec
 from ordeal.errors import usage
@@ -22,6 +23,7 @@ from ordeal.testbed.app_hosts import instance_on
 NO_TIME, NOT_RECOVERED = "the time was up", "the application had not recovered from"
 LEFT_OUT = "it was left out with --app-steps"
 WARM_UP = "the rebalances of the warm-up"
+TRAFFIC_S = 3  # an interval in which dead letters are counted
 POLL_S, ACTIVE_NS = 0.1, 5 * 10**8
 TIMEOUTS_MAX = 2  # recovery timeouts, for an application that makes slow progress
 DURATIONS_S = {"outage": steps.OUTAGE_S, "unavailable": steps.OUTAGE_S, "pause": HELD_S}
@@ -55,6 +57,8 @@ class StepRunner:
         self._steps = [step for step in selected if step not in self._left_out]
         self._queue = list(self._steps)
         self.stalls: list[Stall] = []
+        self.diversion: Diversion | None = None
+        self._warmup = self._traffic()
         self.has_recovered = False  # from the last step
         self.extra_s = 0.0  # spent on stalls, which only a time that the user has set counts
         self._runs: list[StepRun] = []
@@ -104,13 +108,14 @@ class StepRunner:
         step, from_ms, missed = self._queue.pop(0), wall_ms(), ""
         self._faults.status = f"step {len(self._runs) + 1}{f' of {len(self._steps)}' * (not self._repeats)}, {step.name}"
         self._outputs.mark()
+        before = self._traffic()
         try:
             self._faults.inject(step, self._victim(step))
         except NotReached as reason:
             missed = str(reason) if time.monotonic() < deadline else NO_TIME
         if self._faults.has_injected:
             self._last_injected = step.name
-        recovered = self._await_recovery(deadline)
+        recovered = self._await_recovery(deadline) and self._await_usual_outputs(before)
         from_ms, to_ms = (from_ms, wall_ms()) if self._faults.has_injected else (0, 0)
         self._runs.append(StepRun(step.name, step.description, missed, from_ms, to_ms, sorted(self._faults.remarks)))
         return recovered
@@ -126,21 +131,45 @@ class StepRunner:
 
     def _await_recovery(self, deadline: float) -> bool:
         """After one stall the verdict is known, so a later one gets only a short timeout."""
-        began, short_s = time.monotonic(), 2 * self._app.settle_s + self._progress.commit_interval_s
+        began, short_s = time.monotonic(), self._short_timeout_s
         if not (stall := self._wait(deadline, short_s if self.stalls else 0)):
             return self.has_recovered
         if self.stalls:
-            self._faults.remarks.add(f"Ordeal restarted an instance that had not recovered within {time.monotonic() - began:.0f} s")
+            self._faults.remarks.add(f"Ordeal restarted an instance that had not recovered within {short_s:.0f} s")
         else:
             self.stalls.append(stall)
+        return self._restart([one.instance for one in stall.activities], began)
+
+    def _restart(self, instances: list[int], waited_since: float) -> bool:
+        """Returns whether the steps can go on."""
         if not self._repeats:
-            self.extra_s += (waited_s := time.monotonic() - began)
-            self._faults.deadline = deadline = deadline + waited_s
-        for one in stall.activities:
-            self._processes.restart(one.instance, self._expire)
-        if self._wait(deadline, self._app.start_s + short_s) or self._ends_at_stall:
+            self.extra_s += (waited_s := time.monotonic() - waited_since)
+            self._faults.deadline += waited_s
+        for one in instances:
+            self._processes.restart(one, self._expire)
+        if self._wait(self._faults.deadline, self._app.start_s + self._short_timeout_s) or self._ends_at_stall:
             self._obstacle = f"{NOT_RECOVERED} {self._last_injected}"
         return self.has_recovered and not self._ends_at_stall
+
+    @property
+    def _short_timeout_s(self) -> float:
+        return 2 * self._app.settle_s + self._progress.commit_interval_s
+
+    def _traffic(self) -> Traffic:
+        return Traffic.of(self._progress.collector, self._progress.logs)
+
+    def _await_usual_outputs(self, earlier: Traffic) -> bool:
+        """A kill in a later step would close a circuit breaker that is stuck, and so hide it. Returns whether the steps can go on."""
+        began, from_ms = time.monotonic(), 0
+        while not self.diversion and time.monotonic() < self._faults.deadline:
+            if not (now := self._traffic()).is_diverted(earlier, self._warmup):
+                break
+            if from_ms and (waited_s := time.monotonic() - began) > self._app.patience_s:
+                self.diversion = Diversion(from_ms, wall_ms(), waited_s)
+                return self._restart(self._instances(""), began)
+            earlier, from_ms = now, wall_ms()
+            self._faults.wait(TRAFFIC_S)
+        return True
 
     def _wait(self, deadline: float, timeout_s: float) -> Stall | None:
         recovery, progress, cause = self._recovery, self._progress, self._last_injected
