@@ -14,7 +14,8 @@ HELP = "docs/reference/application-steps.md describes the steps"
 OUTAGE_S, TIME_S = 20, 180
 RATE = 100  # inputs per second after the warm-up, by default. A step holds a request, so more inputs would only slow the recovery.
 # Without --time, these run also after TIME_S, which an application that starts slowly spends on its first few steps.
-ALWAYS = ("sigterm", "leader-failover", "too-large", "restart-before", "coordinator-loading", "unavailable", "outage")
+ALWAYS = ("sigterm", "leader-failover", "too-large", "restart-before", "coordinator-loading", "unavailable", "outage",
+          "EndTxn:pause-after", "OffsetCommit:pause-after")  # fmt: skip
 ALWAYS_S = 420  # the most that they may take per stage
 OF_REQUESTS = {
     "kill-before": "the instance is killed before {request} reaches the broker",
@@ -123,6 +124,10 @@ class Step(NamedTuple):
 def matches(name: str, pattern: str) -> bool:
     """A pattern has consecutive parts of a name."""
     return pattern == ALL or f":{pattern}:" in f":{name}:"
+
+
+def always_runs(name: str) -> bool:
+    return any(matches(name, pattern) for pattern in ALWAYS)
 
 
 def included(patterns: Collection[str]) -> list[str]:

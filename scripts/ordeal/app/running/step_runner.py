@@ -39,7 +39,7 @@ def doubts_of(runs: list[StepRun], patterns: list[str], has_own_time: bool) -> l
     selections = [[run for run in runs if steps.matches(run.name, pattern)] for pattern in steps.included(patterns)]
     missed = [some[0] for some in selections if some and all(run.missed for run in some)]
     if not has_own_time:
-        missed += [run for run in runs if run.missed == NO_TIME and any(steps.matches(run.name, one) for one in steps.ALWAYS)]
+        missed += [run for run in runs if run.missed == NO_TIME and steps.always_runs(run.name)]
     doubts = list(dict.fromkeys(f"the step {run.name} was not reached: {run.missed}" for run in missed))
     return doubts + [f"the steps ended early, because {run.missed}" for run in runs if run.missed.startswith(NOT_RECOVERED)][:1]
 
@@ -102,7 +102,7 @@ class StepRunner:
         self._queue = [step for step in self._queue if DURATIONS_S.get(step.failure, 0) < left_s]
         is_late = time.monotonic() - self._began - self.extra_s > steps.TIME_S
         if not self._repeats and steps.included(self._app.steps) == [steps.ALL] and is_late:
-            self._queue = [step for step in self._queue if step.failure in steps.ALWAYS]
+            self._queue = [step for step in self._queue if steps.always_runs(step.name)]
         if not self._queue or not (self._runs or self._await_recovery(deadline)):
             return False
         step, from_ms, missed = self._queue.pop(0), wall_ms(), ""
