@@ -90,6 +90,7 @@ nav:
       - evidence/hunts.md
       - evidence/client-libraries.md
       - evidence/client-bugs.md
+      - evidence/correct-programs.md
       - evidence/known-bugs.md
       - evidence/findings.md
       - evidence/kafka-bugs.md

@@ -1,4 +1,4 @@
-"""Runs default trials of fifteen correct programs that keep their libraries' defaults, and repeats each failure on Apache Kafka.
+"""Runs default trials of fifteen correct programs that keep their libraries' defaults.
 
 PYTHONPATH=scripts .venv/bin/python scripts/trials/app_ordinary.py DIRECTORY [--jobs 2]
 It resumes from the trials in DIRECTORY, and writes the results to docs/evidence/correct-programs.md.
