@@ -272,9 +272,8 @@ class AppPhases:
         if self._feeder and not any(one.acknowledged for one in self.collector.sent):
             cause, hint = f"it has acknowledged no input: {self._feeder.last_rejection}", "check --app-feed"
         else:
-            connected = (
-                None if self.app.image or self._target.network == LOOPBACK else connections.seen
-            )  # those have no network of their own
+            # The pid of a container's launcher is in another network, and on loopback every connection is seen.
+            connected = None if self.app.image or self._target.network == LOOPBACK else connections.seen
             output, secured = self._end_of_log(), bool(self.instances.credentials)
             cause, hint = startup.diagnose(output, self.exits.total(), connected, secured)
         return OrdealError(f"{error.message}; {cause}", hint, error.code, error.detail) if cause else error

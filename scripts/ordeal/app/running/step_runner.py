@@ -161,7 +161,8 @@ class StepRunner:
     def _await_usual_outputs(self, earlier: Traffic) -> bool:
         """A kill in a later step would close a circuit breaker that is stuck, and so hide it. Returns whether the steps can go on."""
         began, from_ms = time.monotonic(), 0
-        while not self.diversion and time.monotonic() < self._faults.deadline:
+        # Poison records go to that topic too, until the calm period.
+        while not (self.diversion or self._app.poison) and time.monotonic() < self._faults.deadline:
             if not (now := self._traffic()).is_diverted(earlier, self._warmup):
                 break
             if from_ms and (waited_s := time.monotonic() - began) > self._app.patience_s:
