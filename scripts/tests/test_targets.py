@@ -13,6 +13,7 @@ from tree import ROOT
 
 from ordeal import targets
 from ordeal.config import workloads
+from ordeal.config.addresses import Addresses
 from ordeal.errors import UNKNOWN, OrdealError
 from ordeal.targets import kafka
 from ordeal.targets.kafka import kafka_files
@@ -26,7 +27,7 @@ FAKES = ROOT / "scripts" / "tests" / "fakes"
 
 def spec(**changes):
     known = {"nodes": 3, "rf": 3, "min_isr": 2, "partitions": 6, "durability": "page-cache", "settings": {}, "mutations": [], "target_options": {}}
-    return SimpleNamespace(rounds=[], **(known | changes))
+    return SimpleNamespace(rounds=[], addresses=Addresses(), **(known | changes))
 
 
 @pytest.fixture

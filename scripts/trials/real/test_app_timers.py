@@ -32,7 +32,7 @@ def broker(built):
 def instance(broker, timeout_s, session_s=0, has_checkpoints=False):
     """Instance 1 is a member, and has an open transaction with offsets. Without a session timeout, it uses the consumer protocol."""
     at, sent = admin.endpoints(broker.bootstrap)[0], SentTimeouts()
-    target = SimpleNamespace(nodes=lambda: [1], address=str, credentials=None)
+    target = SimpleNamespace(nodes=lambda: [1], endpoint=lambda _: ("broker", 9092), credentials=None)
     groups = Groups(target, lambda _, seconds: socket.create_connection(at, seconds), {"127.0.0.1": 1}, ["g", "unused"])
     settings = {"session.timeout.ms": 1000 * session_s} if session_s else {"group.protocol": "consumer"}
     broker.coordinator("g"), broker.coordinator(transactional_id="t")
