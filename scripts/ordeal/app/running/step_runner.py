@@ -115,7 +115,7 @@ class StepRunner:
             missed = str(reason) if time.monotonic() < deadline else NO_TIME
         if self._faults.has_injected:
             self._last_injected = step.name
-        recovered = self._await_recovery(deadline) and self._await_usual_outputs(before)
+        recovered = self._await_recovery(deadline) and self._await_usual_outputs(step, before)
         from_ms, to_ms = (from_ms, wall_ms()) if self._faults.has_injected else (0, 0)
         self._runs.append(StepRun(step.name, step.description, missed, from_ms, to_ms, sorted(self._faults.remarks)))
         return recovered
@@ -158,9 +158,12 @@ class StepRunner:
     def _traffic(self) -> Traffic:
         return Traffic.of(self._progress.collector, self._progress.logs)
 
-    def _await_usual_outputs(self, earlier: Traffic) -> bool:
+    def _await_usual_outputs(self, step: Step, earlier: Traffic) -> bool:
         """A kill in a later step would close a circuit breaker that is stuck, and so hide it. Returns whether the steps can go on."""
         began, from_ms = time.monotonic(), 0
+        if step.api == "Produce" and step.error:  # the step may end before its first dead letters have been seen
+            earlier = self._traffic()
+            self._faults.wait(TRAFFIC_S / 2)
         # Poison records go to that topic too, until the calm period.
         while not (self.diversion or self._app.poison) and time.monotonic() < self._faults.deadline:
             if not (now := self._traffic()).is_diverted(earlier, self._warmup):
