@@ -59,12 +59,6 @@ class Examination {
   bool able_ = true;
 };
 
-Status try_pidfd() {
-  const Fd pidfd(static_cast<int>(::syscall(SYS_pidfd_open, ::getpid(), 0)));
-  if (!pidfd) return fail_errno("pidfd_open");
-  return {};
-}
-
 Status try_docker() {
   const Fd socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
   sockaddr_un at{};
@@ -195,7 +189,7 @@ json examine_here() {
   const auto rootless = become_root();
   examination.record(rootless && !*rootless ? "root" : "user namespaces", rootless,
                      "trials on real processes need root");
-  examination.record("pidfd", try_pidfd(), "processes cannot be supervised safely");
+  examination.record("pidfd", check_supervision(), "processes cannot be supervised safely");
   if (rootless) examine_network(examination);
   examination.record("docker", try_docker(), "targets cannot run in containers", false);
   return examination.finish(rootless.value_or(false));

@@ -83,8 +83,16 @@ void redirect(int report, int fd, const std::string& path, int flags, int target
 
 }  // namespace
 
+Status check_supervision() {
+  const Fd pidfd(static_cast<int>(::syscall(SYS_pidfd_open, ::getpid(), 0)));
+  if (!pidfd) return fail_errno("pidfd_open, which needs Linux 5.3 or later");
+  if (::close_range(~0U, ~0U, 0) != 0) return fail_errno("close_range, which needs Linux 5.9 or later");
+  return {};
+}
+
 Result<Process> Process::spawn(const SpawnSpec& spec, int netns) {
   if (spec.argv.empty()) return fail(Errc::invalid_argument, "argv is empty");
+  ORDEAL_TRY(check_supervision());
   Prepared prepared = prepare(spec);
   auto shared = share_supervision();
   if (!shared) return fail(shared.error());
@@ -111,7 +119,7 @@ Result<Process> Process::spawn(const SpawnSpec& spec, int netns) {
     got = ::read(read_end.get(), buffer, sizeof buffer);
   } while (got < 0 && errno == EINTR);
   if (got > 0 || !process.pidfd_) {
-    const std::string why = got > 0 ? std::string(buffer, static_cast<std::size_t>(got)) : "no pidfd (kernel too old)";
+    const std::string why = got > 0 ? std::string(buffer, static_cast<std::size_t>(got)) : "no pidfd";
     ::kill(supervisor, SIGKILL);
     ::waitpid(supervisor, nullptr, 0);
     return fail(Errc::invalid_argument, fmt::format("cannot start {}: {}", spec.argv[0], why));

@@ -76,6 +76,7 @@ struct Finished {
   std::string output;  // of both streams
 };
 Result<Finished> run_to_end(SpawnSpec spec, Duration timeout);  // blocks, in the caller's network namespace
+Status check_supervision();  // whether the kernel has the system calls that a supervisor needs
 std::string read_memory_file(const Fd& memory);                 // at most 1 MiB
 
 std::optional<int> signal_number(const std::string& name);  // "TERM", "SIGTERM" or "15"

@@ -9,7 +9,10 @@
 #include <algorithm>
 #include <array>
 #include <filesystem>
+#include <fstream>
+#include <optional>
 #include <set>
+#include <sstream>
 
 #include "faults/plan/text.h"
 #include "faults/real/process_tree.h"
@@ -28,9 +31,8 @@ std::string target_of(int directory, int descriptor) {
 
 std::string descriptors_of(pid_t pid) { return fmt::format("/proc/{}/fd", pid); }
 
-}  // namespace
-
-Result<ino_t> inode_of_connection(Place from, Place to) {
+// Returns nothing if the connection is unknown, or if the kernel lacks sock_diag.
+std::optional<ino_t> inode_from_sock_diag(Place from, Place to) {
   const Fd kernel(::socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG));
   struct {
     nlmsghdr header;
@@ -52,10 +54,38 @@ Result<ino_t> inode_of_connection(Place from, Place to) {
     inet_diag_msg socket;
   } response{};
   if (!kernel || ::send(kernel.get(), &request, sizeof request, 0) < 0 ||
-      ::recv(kernel.get(), &response, sizeof response, 0) < 0) {
-    return fail_errno("looking up a socket with sock_diag");
+      ::recv(kernel.get(), &response, sizeof response, 0) < 0 || response.header.nlmsg_type != SOCK_DIAG_BY_FAMILY) {
+    return std::nullopt;
   }
-  return response.header.nlmsg_type == SOCK_DIAG_BY_FAMILY ? response.socket.idiag_inode : 0;
+  return response.socket.idiag_inode;
+}
+
+}  // namespace
+
+ino_t inode_from_tables(Place from, Place to) {
+  const std::string mapped = fmt::format("{:016}{:08X}", 0, htonl(0xFFFF));
+  for (const auto& [table, prefix] : {std::pair{"/proc/net/tcp", ""}, {"/proc/net/tcp6", mapped.c_str()}}) {
+    const std::string ends =
+        fmt::format(": {0}{1:08X}:{2:04X} {0}{3:08X}:{4:04X} ", prefix, from.address, from.port, to.address, to.port);
+    std::ifstream lines(table);
+    for (std::string line; std::getline(lines, line);) {
+      if (!line.contains(ends)) continue;
+      constexpr int kInodeColumn = 9;
+      std::istringstream columns(line);
+      std::string column;
+      for (int index = 0; index <= kInodeColumn; ++index) columns >> column;
+      return plan::parse_int<ino_t>(column).value_or(0);
+    }
+  }
+  return 0;
+}
+
+Result<ino_t> inode_of_connection(Place from, Place to) {
+  // A kernel without sock_diag for TCP responds as it does for an unknown connection.
+  static bool has_sock_diag = false;
+  const std::optional<ino_t> inode = inode_from_sock_diag(from, to);
+  has_sock_diag |= inode.has_value();
+  return has_sock_diag ? inode.value_or(0) : inode_from_tables(from, to);
 }
 
 bool SocketOwners::has_among_likely(Known& process, const std::string& target) {
