@@ -1,4 +1,4 @@
-# Ordeal's wheel, a Python and a shell, nothing else. compose/make-base.sh collects them and puts this file beside them,
+# Ordeal's wheel, Python, a shell and optionally Java. compose/make-base.sh collects them and puts this file beside them,
 # so the folder it made is the whole build context and no registry is asked:
 #
 #   compose/make-base.sh && docker build -t ordeal build/compose

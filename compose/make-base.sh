@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Makes the folder that the image is built from, without a registry of images or root:
-#   compose/make-base.sh [--broker-only [--local]] [FOLDER]        FOLDER is build/compose unless told; compose.yaml looks there
+# Makes the directory that the image is built from. It needs neither a registry of images nor root.
+#   compose/make-base.sh [--java | --broker-only [--local]] [DIRECTORY]    The default is build/compose, where compose.yaml looks.
 #
-# The image starts from nothing (FROM scratch) and gets the wheel (ORDEAL_WHEEL, or one that is made now) and what this
-# machine has: Debian's Python, a shell, a few tools, and exactly the shared libraries that these were linked against.
-# --broker-only, or ORDEAL_BIN without ORDEAL_WHEEL: the built broker in place of wheel and Python; no network is needed.
+# The image gets the wheel (ORDEAL_WHEEL, or one that is built now), and Debian's Python and shell for the wheel's architecture.
+# --java adds Debian's Java runtime.
+# --broker-only, or ORDEAL_BIN without ORDEAL_WHEEL: the built broker and this machine's shell instead; no network is needed.
 # The licence texts go to /usr/share/licenses. --local leaves them out, for an image that never leaves this machine.
 set -euo pipefail
 umask 022
@@ -12,9 +12,17 @@ umask 022
 here="$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)"
 whole=true
 if [[ -n "${ORDEAL_BIN:-}" && -z "${ORDEAL_WHEEL:-}" ]]; then whole=false; fi
-if [[ "${1:-}" == --broker-only ]]; then whole=false; shift; fi
 licensed=true
-if [[ "${1:-}" == --local ]]; then licensed=false; shift; fi
+packages=(python3 bash dash coreutils util-linux)
+while [[ "${1:-}" == -* ]]; do
+  case "$1" in
+    --java) whole=true; packages+=(default-jre-headless) ;;
+    --broker-only) whole=false ;;
+    --local) licensed=false ;;
+    *) echo "make-base: unknown option $1; the options are --java, --broker-only and --local" >&2; exit 64 ;;
+  esac
+  shift
+done
 target="${1:-$here/../build/compose}"
 if [[ -e "$target/Dockerfile" || -e "$target/root.tar" ]] && ! grep -qs 'compose/make-base.sh' "$target/Dockerfile"; then
   echo "make-base: $target holds a Dockerfile or root.tar that this script did not write: name another directory" >&2
@@ -56,50 +64,55 @@ take() {  # programs, by name or path
   done
 }
 
+packaging() {  # packaging MODULE ARGUMENT...: runs a module of ordeal.package, in a clone or an installed wheel
+  PYTHONPATH="$here/../scripts:$here/../../.." python3 -P -m "ordeal.package.$1" "${@:2}"
+}
+
 take_package() {
-  local wheel="${ORDEAL_WHEEL:-}" site=/usr/lib/python3/dist-packages version package
+  local wheel="${ORDEAL_WHEEL:-}" site=/usr/lib/python3/dist-packages machine package
   if [[ -z "$wheel" ]]; then
     "$here/../ordeal" package --out "$root/tmp" >&2
     wheel="$(echo "$root"/tmp/*.whl)"
   fi
-  version="$(/usr/bin/python3 -c 'import sysconfig; print(sysconfig.get_python_version())')"
-  take /usr/bin/python3 bash env rm stat true unshare
-  tar -C /usr/lib --exclude={__pycache__,'config-*',test,sitecustomize.py,'_tkinter*'} -chf - "python$version" | tar -C "$root/usr/lib" -xf -
-  (cd "$root" && find "usr/lib/python$version" -type f -printf '/%p\n') >> "$taken"
+  [[ "$wheel" =~ (manylinux_2_[0-9]+)_(x86_64|aarch64)\.whl$ ]] || { echo "make-base: $wheel is not a wheel of Ordeal" >&2; exit 64; }
+  machine="${BASH_REMATCH[2]}"
+  local platforms=(--platform={"${BASH_REMATCH[1]}",manylinux_2_28,manylinux2014}"_$machine")
+  packaging debian "$root" "$machine" "${packages[@]}"
+  packaging notices "$licenses/system" --unpacked "$root"
+  rm -rf "$root"/usr/share/{doc,info,locale,man} "$root"/usr/lib/*/gconv
+  if [[ -d "$root/usr/lib/jvm" ]]; then ln -s ../lib/jvm/default-java/bin/java "$root/usr/bin/java"; fi
   /usr/bin/python3 -m venv "$root/tmp/venv"
-  "$root/tmp/venv/bin/pip" install -q --no-compile --target "$root$site" "$wheel" >&2
+  "$root/tmp/venv/bin/pip" install -q --no-compile --only-binary=:all: "${platforms[@]}" --target "$root$site" "$wheel" >&2
   sed '1c#!/usr/bin/python3' "$root$site/bin/ordeal" | install -m 755 /dev/stdin "$root/usr/bin/ordeal"
   for package in "$root$site"/*.dist-info; do
     [[ -n "$(find "$package" -iname 'LICEN[CS]E*' -type f)" ]] || { echo "make-base: there is no licence notice for ${package##*/}" >&2; exit 3; }
   done
   rm -rf "${root:?}$site/bin" "$root"/tmp/*
   /usr/bin/python3 -m compileall -q -s "$root" -p / --invalidation-mode unchecked-hash "$root"/usr/lib/python3* >&2
-  libraries_of "$root/usr/lib/python$version"/lib-dynload/*.so "$root$site"/ordeal/_home/bin/*
-  mkdir -p "$root/usr/share/licenses"
-  ln -s "$site/ordeal/_home/licenses" "$root/usr/share/licenses/ordeal"
+  ln -s "$site/ordeal/_home/licenses" "$licenses/ordeal"
   ln -s "$site/ordeal/_home/bin/ordeal-broker" "$root/usr/bin/ordeal-broker"
   # Where Apache Kafka's image has its start, which Testcontainers calls.
   printf '#!/bin/sh\nexec python3 -m ordeal.throwaway.container\n' | install -D -m 755 /dev/stdin "$root/etc/kafka/docker/run"
 }
 
-add_licences() {
-  local licenses="$root/usr/share/licenses" flags=() ours=(-e "$broker")
+take_broker() {
+  local broker="${ORDEAL_BIN:-$here/../build/dev/bin}/ordeal-broker"
+  local flags=() ours=(-e "$broker")
+  take sh cat ls mkdir chown sleep "$broker"
+  $licensed || return 0
   mkdir -p "$licenses"
   if [[ -d "$here/../licenses" ]]; then  # This script runs from an installed wheel, which has the notices of its own files.
     ours+=(-e /ordeal/_home/)
-    $whole || cp -r "$here/../licenses" "$licenses/ordeal"
-  elif ! $whole; then
+    cp -r "$here/../licenses" "$licenses/ordeal"
+  else
     flags=(--compiled-in)
     install -D -m 644 "$here/../LICENSE" "$licenses/ordeal/LICENSE"
   fi
-  grep -vF "${ours[@]}" "$taken" |
-    PYTHONPATH="$here/../scripts:$here/../../.." python3 -P -m ordeal.package.notices "$licenses/system" "${flags[@]}"
+  grep -vF "${ours[@]}" "$taken" | packaging notices "$licenses/system" "${flags[@]}"
 }
 
-broker="${ORDEAL_BIN:-$here/../build/dev/bin}/ordeal-broker"
-take sh cat ls mkdir chown sleep
-if $whole; then take_package; else take "$broker"; fi
-if $licensed; then add_licences; fi
+licenses="$root/usr/share/licenses"
+if $whole; then take_package; else take_broker; fi
 
 chmod 755 "$root"
 chmod 1777 "$root/tmp"

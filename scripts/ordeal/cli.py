@@ -156,6 +156,11 @@ def main(argv: list[str]) -> int:
     if argv[0] not in COMMANDS:
         sys.stderr.write(error_text(f"there is no command '{argv[0]}'{meant(argv[0], COMMANDS)}", f"{paths.COMMAND} --help"))
         return USAGE
+    if argv[0] in OF_A_CHECKOUT:
+        try:
+            paths.need_checkout(argv[0])  # the wheel lacks the modules of these commands
+        except OrdealError as error:
+            return _report(error, Terminal(json_mode="--json" in argv), "--json" in argv)
     # A program built with sanitizers would end with 1 over a mistake of its own.
     for sanitizer in ("ASAN_OPTIONS", "UBSAN_OPTIONS"):
         os.environ[sanitizer] = ":".join(["exitcode=86", *filter(None, [os.environ.get(sanitizer)])])
@@ -167,8 +172,6 @@ def main(argv: list[str]) -> int:
     json_mode = getattr(arguments, "json", False)
     terminal = Terminal(json_mode=json_mode)
     try:
-        if argv[0] in OF_A_CHECKOUT:
-            paths.need_checkout(argv[0])
         for option in WRITING_TO_IT:
             if getattr(arguments, option, None):
                 paths.need_checkout(f"--{option}")

@@ -13,6 +13,7 @@ from tree import ROOT
 
 from ordeal import paths
 from ordeal.package import home
+from ordeal.package.debian import HOST
 from ordeal.terminal import Terminal
 from ordeal.toolchain import build, edited_files
 
@@ -161,7 +162,7 @@ add_custom_target(programs ALL DEPENDS program)
 
 
 def test_the_wheel_is_fully_optimized(tmp_path):
-    subprocess.run(["cmake", "--preset", home.PRESET, "-B", tmp_path], cwd=ROOT, capture_output=True, check=True)
+    subprocess.run(["cmake", "--preset", home.preset(HOST), "-B", tmp_path], cwd=ROOT, capture_output=True, check=True)
     commands = (tmp_path / "compile_commands.json").read_text()
     assert set(re.findall(r" -O\w", commands)) == {" -O2"} and "-DORDEAL_MUTATIONS=1" in commands
 

@@ -2,6 +2,7 @@
 
 import argparse
 import json
+import os
 import subprocess
 import sys
 from pathlib import Path
@@ -9,7 +10,7 @@ from pathlib import Path
 from ordeal import paths
 from ordeal.cli import Parser
 from ordeal.errors import OrdealError
-from ordeal.package import home
+from ordeal.package import debian, home, sysroot
 from ordeal.terminal import Terminal
 from ordeal.toolchain import build
 
@@ -17,17 +18,21 @@ from ordeal.toolchain import build
 def parser() -> Parser:
     p = Parser(
         "package",
-        "Build a self-contained wheel. It needs only Python and a C library at least as new as this machine's.",
+        "Build a self-contained wheel. Built on Debian 12, it needs only Python and glibc 2.28 or later.",
         "  ./ordeal package && pipx install dist/ordeal-*.whl",
     )
     p.add_argument("--out", metavar="DIR", type=Path, default=paths.ROOT / "dist", help="the output directory (default dist)")
+    p.add_argument("--arch", choices=("arm64",), help="build for this architecture (default: this machine's)")
     p.add_argument("--json", action="store_true", help="print the result as JSON")
     return p
 
 
 def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
     arguments.out.mkdir(parents=True, exist_ok=True)
-    build.ensure(terminal, home.PROGRAMS, home.PRESET)
+    if arguments.arch and arguments.arch != debian.ARCHITECTURES.get(debian.HOST.machine):
+        terminal.live("package", "unpacking Debian's libraries for arm64")
+        os.environ[debian.SYSROOT] = str(sysroot.arm64())
+    build.ensure(terminal, home.PROGRAMS, home.preset(debian.target()))
     terminal.live("package", "collecting programs, libraries and data")
     command = [sys.executable, "-m", "hatchling", "build", "-t", "wheel", "-d", str(arguments.out.resolve())]
     done = subprocess.run(command, cwd=paths.ROOT, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)

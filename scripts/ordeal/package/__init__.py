@@ -1,1 +1,1 @@
-"""Builds the wheel: its contents (home), its licence texts (notices) and the build backend's hook (hook)."""
+"""Builds the wheel and the image. `home` collects the contents, and `hook` adds them to the wheel."""

@@ -5,17 +5,18 @@ import importlib.metadata
 import os
 import re
 import shutil
-import subprocess
 import sys
+import tempfile
 from pathlib import Path
 
 from ordeal import facts, paths
 from ordeal.config import librdkafka
 from ordeal.errors import OrdealError
+from ordeal.package import glibc
+from ordeal.package.debian import HOST, System, run
 from ordeal.package.notices import SHARE, Notices
 from ordeal.toolchain import build
 
-PRESET = "wheel"
 PROGRAMS = (*build.TRIAL_TARGETS, *build.OTHER_PROGRAMS)
 BINARIES = (*PROGRAMS, paths.CLOCK_LIBRARY)
 # The projects that this librdkafka vendors or links statically, each with its Debian source package and its upstream source.
@@ -36,7 +37,12 @@ DATA = (
 GLIBC = re.compile(r"(ld-linux.*|lib(c|m|dl|rt|pthread|resolv))\.so")  # the only libraries that the wheel needs from the system
 
 
-def fill(home: Path) -> None:
+def preset(system: System) -> str:
+    return "wheel" if system.is_host else "wheel-arm64"
+
+
+def fill(home: Path, system: System = HOST) -> str:
+    """Returns the platform tag of the contents."""
     for pattern in DATA:
         files = [file for file in paths.ROOT.glob(pattern) if file.is_file()]
         if not files:
@@ -44,30 +50,47 @@ def fill(home: Path) -> None:
         for file in files:
             _copy(file, home / file.relative_to(paths.ROOT))
     (home / "commit").write_text(facts.versions().get("commit", "") + "\n")
-    notices, bundled = Notices(home / "licenses"), []
+    notices = Notices(home / "licenses", system)
     add_librdkafka_notices(librdkafka.of_confluent_kafka(), notices)
-    _copy(librdkafka.of_confluent_kafka(), home / "lib" / librdkafka.SONAME)
-    for name in PROGRAMS:
-        program = _copy(paths.binary(name, PRESET), home / "bin" / name)
-        _run("strip", program)
-        _run("patchelf", "--set-rpath", "$ORIGIN/../lib", program)
-        for soname, file in libraries(program).items():
-            if not (home / "lib" / soname).exists():
-                _run("patchelf", "--set-rpath", "$ORIGIN", _copy(file, home / "lib" / soname))
-                bundled.append(file)
-    notices.add_system_files(bundled)
-    _run("strip", _copy(paths.binary(paths.CLOCK_LIBRARY, PRESET), home / "bin" / paths.CLOCK_LIBRARY))
+    _copy_librdkafka(system, home / "lib" / librdkafka.SONAME)
+    binaries = {name: _copy(paths.binary(name, preset(system)), home / "bin" / name) for name in BINARIES}
+    if system.is_host:  # the linker strips a cross build
+        run("strip", *binaries.values())
+    programs = [binaries[name] for name in PROGRAMS]
+    notices.add_system_files([file for program in programs for file in _bundle(program, home / "lib", system)])
+    glibc.lower_requirements(system, programs, home / "lib")
     notices.add_compiled_in()
-    notices.add("ordeal", [paths.ROOT / "LICENSE"], "Ordeal's repository, at the commit that ../commit names", BINARIES)
-    notices.finish([*(home / "bin").iterdir(), *(home / "lib").iterdir()])
+    notices.add("ordeal", [paths.ROOT / "LICENSE"], "Ordeal's repository, at the commit that ../commit names", [*BINARIES, glibc.COMPAT])
+    shipped = [*(home / "bin").iterdir(), *(home / "lib").iterdir()]
+    notices.finish(shipped)
+    return "manylinux_{}_{}_{}".format(*glibc.required(shipped), system.machine)
 
 
-def libraries(program: Path) -> dict[str, Path]:
-    """Returns the shared libraries that the program loads, except the C library."""
-    output = _run("ldd", program)
-    if missing := re.findall(r"(\S+) => not found", output):
-        raise OrdealError(f"{program.name} needs {', '.join(missing)}, which this machine lacks", "./ordeal build")
-    return {name: Path(file) for name, file in re.findall(r"(\S+) => (.+) \(0x", output) if not GLIBC.match(name)}
+def _bundle(file: Path, directory: Path, system: System) -> list[Path]:
+    """Makes the file load its libraries from the directory, and copies those that are missing there. Returns their originals."""
+    run("patchelf", "--set-rpath", "$ORIGIN/../lib", file)
+    places = [*map(Path, filter(None, os.environ.get("LD_LIBRARY_PATH", "").split(":") if system.is_host else ())), system.libraries]
+    originals = []
+    for soname in run("patchelf", "--print-needed", file).split():
+        if GLIBC.match(soname) or (directory / soname).exists():
+            continue
+        original = next((place / soname for place in places if (place / soname).is_file()), None)
+        if original is None:
+            raise OrdealError(f"{file.name} needs {soname}, which is not in {system.libraries}", "./ordeal build")
+        originals += [original, *_bundle(_copy(original, directory / soname), directory, system)]
+    return originals
+
+
+def _copy_librdkafka(system: System, target: Path) -> None:
+    if system.is_host:
+        _copy(librdkafka.of_confluent_kafka(), target)
+        return
+    wheel = f"confluent-kafka=={importlib.metadata.version('confluent-kafka')}"
+    with tempfile.TemporaryDirectory(prefix="ordeal-librdkafka-") as scratch:
+        platform = "--platform=manylinux_{}_{}_{}".format(*glibc.OLDEST, system.machine)
+        run(sys.executable, "-m", "pip", "install", "--only-binary=:all:", "--no-deps", platform, "--target", scratch, wheel)
+        (library,) = Path(scratch).glob("*/librdkafka*")
+        _copy(library, target)
 
 
 def add_librdkafka_notices(library: Path, notices: Notices) -> None:
@@ -91,11 +114,3 @@ def _copy(source: Path, target: Path) -> Path:
     target.parent.mkdir(parents=True, exist_ok=True)
     shutil.copy(source, target)
     return target
-
-
-def _run(*command: str | Path) -> str:
-    path = f"{os.environ['PATH']}:{Path(sys.executable).parent}"  # patchelf comes from a Python package
-    done = subprocess.run(command, capture_output=True, text=True, env=os.environ | {"PATH": path})
-    if done.returncode != 0:
-        raise OrdealError(f"{command[0]} failed on {command[-1]}", "fix the error above", detail=done.stderr)
-    return done.stdout

@@ -1,6 +1,5 @@
 """The Hatchling hook that builds the programs and adds them to the wheel."""
 
-import platform
 import subprocess
 import sys
 import tempfile
@@ -18,19 +17,20 @@ class Programs(BuildHookInterface):
             return
         sys.path.insert(0, str(Path(self.root) / "scripts"))
         from ordeal.errors import OrdealError
-        from ordeal.package import home
+        from ordeal.package import debian, home
         from ordeal.terminal import Terminal
         from ordeal.toolchain import build
 
         self._scratch = tempfile.TemporaryDirectory(prefix="ordeal-wheel-")
         try:
-            build.ensure(Terminal(sys.stderr), home.PROGRAMS, home.PRESET)
-            home.fill(Path(self._scratch.name))
+            system = debian.target()
+            build.ensure(Terminal(sys.stderr), home.PROGRAMS, home.preset(system))
+            platform = home.fill(Path(self._scratch.name), system)
         except OrdealError as error:
             sys.exit(f"{error.detail}ordeal: {error.message}\n  next: {error.hint}")
         build_data["force_include"][self._scratch.name] = "ordeal/_home"
         build_data["pure_python"] = False
-        build_data["tag"] = f"py3-none-manylinux_{platform.libc_ver()[1].replace('.', '_')}_{platform.machine()}"
+        build_data["tag"] = f"py3-none-{platform}"
 
     def finalize(self, version: str, build_data: dict[str, Any], artifact_path: str) -> None:
         if version != "editable":

@@ -1,6 +1,7 @@
 """Collects the licence texts of everything that a wheel or an image ships, and fails if one is missing.
 
-compose/make-base.sh runs this module as `notices DIRECTORY [--compiled-in]`, with the files that it ships on standard input.
+compose/make-base.sh runs this module as `notices DIRECTORY [--compiled-in]`, with the files of this machine that it ships on
+standard input, or as `notices DIRECTORY --unpacked ROOT` for a tree of unpacked packages.
 """
 
 import re
@@ -13,9 +14,9 @@ from urllib.parse import quote
 
 from ordeal import paths
 from ordeal.errors import OrdealError
+from ordeal.package.debian import DATABASE, HOST, System
 
 SHARE = Path("/usr/share")
-COMPILER = "clang++-19"
 SOURCES = ("broker", "checker", "faults", "simulator", "workloads")
 INDEX = "README.txt"
 INTRODUCTION = """Third-party software
@@ -23,12 +24,13 @@ INTRODUCTION = """Third-party software
 Each entry names a component, the file in this directory that holds its notice, and where its source code is.
 Where a notice refers to /usr/share/common-licenses/NAME, the text is in common-licenses/NAME here.
 The shared libraries are separate files, and you may replace them with builds of your own.
+Ordeal's wheel changes only the dynamic linking information of its copies: search paths, dependencies and symbol versions.
 """
 
 
 class Notices:
-    def __init__(self, directory: Path) -> None:
-        self.directory = directory
+    def __init__(self, directory: Path, system: System = HOST) -> None:
+        self.directory, self._system = directory, system
         self._sources: dict[str, str] = {}
         self._covered: dict[str, set[str]] = {}
 
@@ -50,16 +52,26 @@ class Notices:
 
     def add_system_files(self, files: Iterable[Path], described_as: str = "") -> None:
         """Adds the Debian packages that own the files. The index lists the files by name, unless `described_as` sums them up."""
-        for package, owned in _owners(files).items():
-            source, version = _dpkg("-W", "-f=${source:Package} ${source:Version}", package).split()
-            name, notice = f"{source}_{version.rpartition(':')[2]}", SHARE / "doc" / package.partition(":")[0] / "copyright"
-            where = f"apt-get source {source}={version}, or https://snapshot.debian.org/package/{source}/{quote(version)}/"
-            self.add(name, [notice], where, [described_as] if described_as else [file.name for file in owned])
-            self._add_common_licences(name, notice.read_text(errors="replace"))
+        origins = {file: self._system if file.is_relative_to(self._system.root) else HOST for file in files}
+        for system in set(origins.values()):  # a cross build uses the headers of this machine's compiler
+            for package, owned in _owners(system, [file for file, origin in origins.items() if origin == system]).items():
+                self._add_package(system, package, [described_as] if described_as else [file.name for file in owned])
+
+    def add_all_packages(self) -> None:
+        for package in _dpkg(self._system, "-W", "-f=${Package}\n").split():
+            self._add_package(self._system, package, [f"the package {package}"])
+
+    def _add_package(self, system: System, package: str, covers: Iterable[str]) -> None:
+        source, version = _dpkg(system, "-W", "-f=${source:Package} ${source:Version}", package).split()
+        name, share = f"{source}_{version.rpartition(':')[2]}", SHARE if system.is_host else system.root / "usr" / "share"
+        notice = share / "doc" / package.partition(":")[0] / "copyright"
+        where = f"apt-get source {source}={version}, or https://snapshot.debian.org/package/{source}/{quote(version)}/"
+        self.add(name, [notice], where, covers)
+        self._add_common_licences(name, notice.read_text(errors="replace"))
 
     def add_by_source_package(self, name: str, debian_source: str, source: str, covers: Iterable[str]) -> None:
         """Adds a component that Debian did not build, with the notice of an installed Debian package of the same project."""
-        listed = (line.split() for line in _dpkg("-W", "-f=${source:Package} ${Package}\n").splitlines())
+        listed = (line.split() for line in _dpkg(HOST, "-W", "-f=${source:Package} ${Package}\n").splitlines())
         candidates = (SHARE / "doc" / package / "copyright" for of, package in listed if of == debian_source)
         notice = next((file for file in candidates if file.is_file()), None)
         if notice is None:
@@ -69,7 +81,7 @@ class Notices:
 
     def add_compiled_in(self) -> None:
         """Adds the header-only and static libraries. A program can use neither kind without including one of its headers."""
-        self.add_system_files(included_headers(paths.ROOT), "code that is compiled into the programs")
+        self.add_system_files(included_headers(paths.ROOT, self._system), "code that is compiled into the programs")
 
     def finish(self, shipped: Iterable[Path] = ()) -> None:
         """Checks that a notice covers each of the shipped files, and writes the index."""
@@ -94,23 +106,24 @@ class Notices:
             shutil.copyfile(text, self.directory / "common-licenses" / text.name)
 
 
-def included_headers(root: Path) -> set[Path]:
+def included_headers(root: Path, system: System) -> set[Path]:
     """Returns the headers of other projects that the C++ sources include, directly or through other headers."""
     sources = [file for directory in SOURCES for pattern in ("*.cpp", "*.h") for file in (root / directory).rglob(pattern)]
     names = {name for file in sources for name in re.findall(r"^\s*#\s*include\s*<(.+?)>", file.read_text(), re.MULTILINE)}
     # The test framework is not shipped. Headers for other CPUs cannot be preprocessed, and the compiler's notice covers them.
     text = "".join(f"#include <{name}>\n" for name in sorted(names) if not re.match(r"doctest/|arm_|\w*intrin\.h", name))
-    command = [COMPILER, "-std=c++23", "-DBOOST_ASIO_SEPARATE_COMPILATION", "-DFUSE_USE_VERSION=312", "-M", "-MT", "", "-x", "c++", "-"]
-    done = subprocess.run(command, input=text, capture_output=True, text=True)
+    options = ["-std=c++23", "-DBOOST_ASIO_SEPARATE_COMPILATION", "-DFUSE_USE_VERSION=312", "-M", "-MT", "", "-x", "c++", "-"]
+    done = subprocess.run([*system.compiler, *options], input=text, capture_output=True, text=True)
     if done.returncode != 0:
         raise OrdealError("the headers that the programs include could not be listed", "./ordeal build", detail=done.stderr)
     return {Path(word).resolve() for word in done.stdout.split() if word.startswith("/")}
 
 
-def _owners(files: Iterable[Path]) -> dict[str, list[Path]]:
+def _owners(system: System, files: Iterable[Path]) -> dict[str, list[Path]]:
     """Groups files by Debian package. With a merged /usr, dpkg may know /usr/lib/NAME as /lib/NAME."""
-    spellings = {file: (str(file.resolve()), str(file.resolve()).removeprefix("/usr")) for file in files}
-    listed = _dpkg("-S", *(path for both in spellings.values() for path in both)) if spellings else ""
+    installed_as = {file: f"/{file.resolve().relative_to(system.root)}" for file in files}
+    spellings = {file: (path, path.removeprefix("/usr")) for file, path in installed_as.items()}
+    listed = _dpkg(system, "-S", *(path for both in spellings.values() for path in both)) if spellings else ""
     packages = {path: package for package, path in re.findall(r"^([^\s,]+)(?:, \S+)*: (/.*)$", listed, re.MULTILINE)}
     owners: dict[str, list[Path]] = {}
     for file, both in sorted(spellings.items()):
@@ -121,10 +134,10 @@ def _owners(files: Iterable[Path]) -> dict[str, list[Path]]:
     return owners
 
 
-def _dpkg(*arguments: str) -> str:
+def _dpkg(system: System, *arguments: str) -> str:
     if not shutil.which("dpkg-query"):
         raise _missing("the system's libraries", "dpkg-query is not installed")
-    done = subprocess.run(["dpkg-query", *arguments], capture_output=True, text=True)
+    done = subprocess.run(["dpkg-query", f"--admindir={system.root / DATABASE}", *arguments], capture_output=True, text=True)
     if done.returncode > 1:  # 1 means that a path has no owner, which the caller reports.
         raise OrdealError("dpkg-query failed", "see its message above", detail=done.stderr)
     return done.stdout
@@ -135,9 +148,13 @@ def _missing(what: str, why: str) -> OrdealError:
 
 
 def main(directory: str, *flags: str) -> None:
-    notices = Notices(Path(directory))
     try:
-        notices.add_system_files(map(Path, sys.stdin.read().splitlines()))
+        if "--unpacked" in flags:
+            notices = Notices(Path(directory), System(Path(flags[-1]).resolve()))
+            notices.add_all_packages()
+        else:
+            notices = Notices(Path(directory))
+            notices.add_system_files(map(Path, sys.stdin.read().splitlines()))
         if "--compiled-in" in flags:
             notices.add_compiled_in()
         notices.finish()

@@ -3,9 +3,12 @@
 import contextlib
 import http.client
 import os
+import shutil
 import subprocess
+import sys
 from pathlib import Path
 
+import apps
 import pytest
 from cluster import free_ports
 from harness import ROOT, told, until
@@ -26,7 +29,7 @@ def run(docker, wheel, tmp_path_factory):
         return done
 
     context = tmp_path_factory.mktemp("image")
-    run(ROOT / "compose" / "make-base.sh", context, ORDEAL_WHEEL=str(wheel))
+    run(ROOT / "compose" / "make-base.sh", "--java", context, ORDEAL_WHEEL=str(wheel))
     run("docker", "build", "--network=none", "-t", NAME, context)
     run("docker", "network", "create", "-o", "com.docker.network.bridge.host_binding_ipv4=127.0.0.1", NAME)
     yield run
@@ -39,8 +42,28 @@ def test_a_trial(run):
 
 
 def test_a_trial_without_privileges_runs_on_loopback(run):
-    output = run("docker", "run", "--rm", "--network=none", NAME, "run", "--time=20s", "--seed=1").stdout
+    output = run("docker", "run", "--rm", "--network=none", NAME, "run").stdout
     assert "the trial runs on loopback" in output and "PASS" in output
+
+
+def application_trial(run, directory, app, code):
+    """Runs as the image's user in a default container, in which the directory has the same path."""
+    directory.chmod(0o755)
+    options = ("--app", app, "--promise=at-least-once", "--app-steps=Produce:kill-before")
+    done = run("docker", "run", "--rm", "--network=none", f"-v{directory}:{directory}:ro", NAME, "run", *options, code=code)
+    return " ".join(done.stdout.split())
+
+
+def test_a_python_application_passes_or_fails_with_its_cause(run, tmp_path):
+    run(sys.executable, "-m", "pip", "install", "-q", "--target", tmp_path, "confluent-kafka")
+    shutil.copy(apps.EXAMPLES / "python" / "loop.py", tmp_path)
+    app = f"python3 {tmp_path}/loop.py"
+    assert "upheld at-least-once" in application_trial(run, tmp_path, app, 0)
+    assert "before the output" in application_trial(run, tmp_path, f"{app} --commit-first", 1).partition("Cause: ")[2]
+
+
+def test_a_java_application_passes(run):
+    assert "upheld at-least-once" in application_trial(run, apps.BUILT / "java", apps.java("Loop"), 0)
 
 
 def test_one_cluster_variable_requires_the_others(run):

@@ -31,6 +31,7 @@ def test_a_library_of_unknown_origin_fails_the_wheel(tmp_path, monkeypatch):
     monkeypatch.setenv("ORDEAL_BIN", str(tmp_path / "bin"))
     monkeypatch.setenv("LD_LIBRARY_PATH", str(tmp_path))
     monkeypatch.setattr(home, "PROGRAMS", ["program"])
+    monkeypatch.setattr(home, "BINARIES", ["program"])
     with pytest.raises(OrdealError, match=r"no licence notice for .*/libunknown\.so: no Debian package owns it"):
         home.fill(tmp_path / "home")
 

@@ -1,5 +1,6 @@
 """Tests the wheel on systems without the source, a compiler, or the libraries that the programs need."""
 
+import ast
 import json
 import shutil
 import subprocess
@@ -11,10 +12,12 @@ from pathlib import Path
 import confluent_kafka
 import pytest
 from harness import ROOT, ordeal, told
-from systems import OLDEST, PYTHONS, System
+from systems import OLDEST, PYTHONS, UNPRIVILEGED_UID, System, audit
+
+from ordeal import cli
 
 pytestmark = pytest.mark.slow
-VENV, WORK, UNPRIVILEGED_UID = "/opt/Prüf stand", "/tmp/meine Läufe", 65534
+VENV, WORK = "/opt/Prüf stand", "/tmp/meine Läufe"
 USERS_TESTS = """
 import ordeal, pytest, reports
 
@@ -142,6 +145,25 @@ def test_pip_and_the_launcher_build_with_the_same_tools():
 
 def test_the_wheel_installs_one_top_level_name(wheel):
     assert {name.partition("/")[0] for name in zipfile.ZipFile(wheel).namelist() if "dist-info" not in name} == {"ordeal"}
+
+
+def test_the_wheel_lacks_the_developers_tools_and_nothing_that_it_imports(wheel):
+    def modules(files):
+        return {file.removesuffix(".py").removesuffix("/__init__").replace("/", ".") for file in files if file.endswith(".py")}
+
+    archive = zipfile.ZipFile(wheel)
+    files = [name for name in archive.namelist() if name.endswith(".py") and "/_home/" not in name]
+    left_out = modules(str(file.relative_to(ROOT / "scripts")) for file in (ROOT / "scripts" / "ordeal").rglob("*.py")) - modules(files)
+    commands = {name.rpartition(".")[2] for name in left_out if name.startswith("ordeal.commands.")}
+    assert commands == set(cli.OF_A_CHECKOUT) and {"ordeal.dev", "ordeal.lint"} <= left_out
+    imports = [node for name in files for node in ast.walk(ast.parse(archive.read(name))) if isinstance(node, ast.ImportFrom)]
+    assert not left_out & {name for node in imports for alias in node.names for name in (node.module, f"{node.module}.{alias.name}")}
+
+
+def test_auditwheel_agrees_with_the_tag(wheel):
+    tag = wheel.stem.rpartition("-")[2]
+    assert tag.startswith("manylinux_2_28_") or OLDEST != "bookworm"
+    assert f'consistent with the following platform tag: "{tag}"' in audit(wheel)
 
 
 def test_the_wheel_has_the_licences_of_all_that_it_ships(wheel):
