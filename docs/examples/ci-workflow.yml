@@ -1,5 +1,6 @@
-# Runs a trial in GitHub Actions. The verdict decides the job, the report is uploaded, and the summary is posted to the pull
-# request. Copy this file to .github/workflows/ordeal.yml, and set the repository variable ORDEAL_WHEEL to the wheel's URL.
+# Tests your application in GitHub Actions, without privileges. The verdict decides the job. A failure's cause is shown in the
+# job's summary and in the pull request, and the report is uploaded. Copy this file to .github/workflows/ordeal.yml, edit APP
+# and OPTIONS, and set the repository variable ORDEAL_WHEEL to the wheel's URL.
 name: ordeal
 
 on:
@@ -25,27 +26,29 @@ concurrency:
 jobs:
   trial:
     runs-on: ubuntu-24.04
-    container:
-      image: debian:bookworm
-      options: --privileged
-    timeout-minutes: 15
+    timeout-minutes: 30
     env:
       ORDEAL_WHEEL: ${{ github.event.inputs.wheel || vars.ORDEAL_WHEEL }}
-      TIME: 90s
+      APP: ./service  # the command that starts one instance of your application
+      OPTIONS: --promise at-least-once
       # Pull requests use a fixed seed, so that a failure points to the change. Each nightly run uses a new seed.
       SEED: ${{ github.event.inputs.seed || (github.event_name == 'schedule' && github.run_number) || '1' }}
     steps:
       - uses: actions/checkout@v4
 
-      - name: Install
+      # Build your application here.
+
+      - name: Install Ordeal
         run: |
-          python3 -c 'import ensurepip' 2>/dev/null || { apt-get update -q && apt-get install -qy --no-install-recommends python3-venv ca-certificates; }
           python3 -m venv "$RUNNER_TEMP/ordeal"
           "$RUNNER_TEMP/ordeal/bin/pip" install -q "${ORDEAL_WHEEL:?set it to the URL of the wheel}"
-          echo "$RUNNER_TEMP/ordeal/bin" >> "$GITHUB_PATH"
+          # Only this command goes on the PATH, so that your application still gets its own Python.
+          mkdir -p "$RUNNER_TEMP/ordeal/path"
+          ln -s ../bin/ordeal "$RUNNER_TEMP/ordeal/path"
+          echo "$RUNNER_TEMP/ordeal/path" >> "$GITHUB_PATH"
 
       - name: Trial
-        run: ordeal run --seed "$SEED" --time "$TIME"
+        run: ordeal run --app "$APP" $OPTIONS --seed "$SEED"
 
       - name: Summary on the job's page
         if: always()

@@ -1,11 +1,20 @@
-# Runs a trial as one step of a GitHub workflow. Copy this directory to .github/actions/ordeal.
+# Runs a trial as one step of a GitHub workflow. Copy this directory to .github/actions/ordeal, and add:
+#
+#   - uses: ./.github/actions/ordeal
+#     with:
+#       wheel: ${{ vars.ORDEAL_WHEEL }}
+#       app: ./service
+#       options: --promise at-least-once --seed 1
 name: Ordeal
-description: Installs Ordeal and runs a trial. The verdict is the result of the step. Requires Python 3.11 or later, and root or sudo.
+description: Installs Ordeal and runs a trial. The verdict is the result of the step. Requires Python 3.11 or later.
 
 inputs:
   wheel:
     description: URL or path of Ordeal's wheel
     required: true
+  app:
+    description: The command that starts your application. The trial then runs without privileges; otherwise it uses sudo if it can.
+    default: ""
   options:
     description: Options of `ordeal run`; quote arguments that contain spaces
     default: --seed 1
@@ -33,13 +42,19 @@ runs:
       id: trial
       shell: bash
       env:
+        ORDEAL_ACTION_APP: ${{ inputs.app }}
         ORDEAL_ACTION_OPTIONS: ${{ inputs.options }}
         ORDEAL_ACTION_FOLDER: ${{ inputs.folder }}
       run: |
         xargs -r printf '%s\0' <<< "$ORDEAL_ACTION_OPTIONS" > "$RUNNER_TEMP/ordeal-options"
         mapfile -d '' options < "$RUNNER_TEMP/ordeal-options"
         folder=$ORDEAL_ACTION_FOLDER cache=$RUNNER_TEMP/ordeal-cache
-        root=(); ((EUID == 0)) || root=(sudo)  # Ubuntu runners do not allow user namespaces
+        root=()
+        if [ -n "$ORDEAL_ACTION_APP" ]; then
+          options+=(--app "$ORDEAL_ACTION_APP")
+        elif ((EUID != 0)) && sudo -n true 2>/dev/null; then
+          root=(sudo)  # for the faults of disks and packets, because Ubuntu runners do not allow user namespaces
+        fi
         # An application under --app needs the job's environment. Even `sudo -E` replaces PATH and drops PYTHONPATH and
         # LD_LIBRARY_PATH, so the variables are passed through standard input and are restored after sudo.
         restore='mapfile -d "" variables; exec env -i -- "${variables[@]}" "$@"'

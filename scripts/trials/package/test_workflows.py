@@ -3,13 +3,15 @@
 import json
 import re
 import subprocess
+from xml.etree import ElementTree
 
 import pytest
 import yaml
 from harness import ROOT
 from systems import System
 
-RUNNER = {"RUNNER_TEMP": "/tmp", "GITHUB_PATH": "/path", "GITHUB_STEP_SUMMARY": "/summary", "GITHUB_OUTPUT": "/output"}
+RUNNER = {"RUNNER_TEMP": "/tmp", "GITHUB_PATH": "path", "GITHUB_STEP_SUMMARY": "summary", "GITHUB_OUTPUT": "output"}
+ONE_STEP = " --app-steps Produce:kill-before"
 # A fake of GitHub's API for the comment step. It returns pages of thirty comments.
 GITHUB = """
 const all = JSON.parse(process.argv[1]), say = (what) => async (asked) => console.log(what, asked.comment_id ?? asked.issue_number);
@@ -32,25 +34,44 @@ def system(wheel, tmp_path):
     return System(tmp_path, wheel)
 
 
+def assert_shows_the_cause(text):
+    assert "Cause: offsets are committed before the output" in text, text
+
+
 @pytest.mark.long
-def test_the_github_workflow(system):
-    job, added = example("ci-workflow.yml")["jobs"]["trial"], system.root / "path"
-    variables = {"ORDEAL_WHEEL": f"file://{system.wheel}", "SEED": "1", "TIME": "20s"}
-    assert variables.keys() == job["env"].keys()
-    added.touch()
+def test_the_github_workflow_shows_why_an_application_fails(system):
+    job, added = example("ci-workflow.yml")["jobs"]["trial"], system.root / "job" / "path"
+    variables = job["env"] | {"ORDEAL_WHEEL": f"file://{system.wheel}", "SEED": "1", "OPTIONS": job["env"]["OPTIONS"] + ONE_STEP}
+    assert "container" not in job
+    system.add_service("--commit-first")
+    system.run_unprivileged("touch path")
     for step in job["steps"]:
-        path = ":".join([*added.read_text().split(), "/usr/bin:/usr/sbin"])
-        system.run('sh -ec "$STEP"', STEP=step.get("run", ""), PATH=path, **RUNNER, **variables)
-        assert all((system.root / name).exists() for name in step.get("with", {}).get("path", "").split())
-    assert "Ordeal: PASS" in (system.root / "summary").read_text()
+        path = ":".join([*added.read_text().split(), "/usr/bin"])
+        system.run_unprivileged(step.get("run", ""), int(step.get("name") == "Trial"), PATH=path, **RUNNER, **variables)
+        assert all((system.root / "job" / name).exists() for name in step.get("with", {}).get("path", "").split())
+    assert_shows_the_cause((system.root / "job" / "summary").read_text())
 
 
 @pytest.mark.long
-def test_the_gitlab_job(system):
+def test_the_gitlab_job_shows_why_an_application_fails(system):
     job = example("gitlab-ci.yml")["ordeal"]
-    system.run("\n".join(job["script"]), ORDEAL_WHEEL=system.wheel, TIME="20s", CI_PIPELINE_SOURCE="schedule", CI_PIPELINE_IID="2")
-    junit = (system.root / job["artifacts"]["reports"]["junit"]).read_text()
-    assert 'classname="ordeal.full"' in junit and 'name="seed" value="2"' in junit
+    variables = job["variables"] | {"ORDEAL_WHEEL": system.wheel, "OPTIONS": job["variables"]["OPTIONS"] + ONE_STEP}
+    system.add_service("--commit-first")
+    system.run_unprivileged("\n".join(job["script"]), 1, CI_PIPELINE_SOURCE="schedule", CI_PIPELINE_IID="2", **variables)
+    junit = ElementTree.parse(system.root / "job" / job["artifacts"]["reports"]["junit"])
+    assert junit.find(".//property[@name='seed']").get("value") == "2"
+    assert_shows_the_cause(" ".join(failure.text for failure in junit.iter("failure")))
+
+
+@pytest.mark.long
+def test_the_action_tests_an_application_without_privileges(system):
+    action = example("action/action.yml")
+    inputs = {name: one.get("default") for name, one in action["inputs"].items()}
+    inputs |= {"wheel": system.wheel, "app": "./service --name 'two words'", "options": "--promise at-least-once" + ONE_STEP}
+    system.add_service()
+    for step in action["runs"]["steps"]:
+        system.run_unprivileged(step.get("run", ""), **RUNNER, **variables_of(step, inputs))
+    assert "upheld at-least-once" in (system.root / "job" / "summary").read_text()
 
 
 @pytest.mark.long
@@ -73,7 +94,7 @@ def test_the_action_keeps_the_environment_through_sudo(wheel, tmp_path):
     job = {"PATH": "/job:/usr/bin:/usr/sbin", "PYTHONPATH": "/job/src", "LD_LIBRARY_PATH": "/job/lib", "OPTIONS": "two\nlines"}
     runner = {"RUNNER_TEMP": "/job", "GITHUB_STEP_SUMMARY": "/job/summary", "GITHUB_OUTPUT": "/job/output"}
     options = "--time 1s --plan none --promise at-least-once --app only-on-the-path"
-    inputs = {"wheel": system.wheel, "options": options, "folder": "/job/run"}
+    inputs = {"wheel": system.wheel, "options": options, "folder": "/job/run", "app": ""}
     for step in example("action/action.yml")["runs"]["steps"][:2]:
         # The program exits at once, so the verdict is of no interest here.
         system.run('bash -eo pipefail -c "$STEP" || true', user=1001, STEP=step["run"], **job, **runner, **variables_of(step, inputs))
