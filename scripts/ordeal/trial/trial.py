@@ -18,7 +18,7 @@ from ordeal import layout, paths, runs, targets
 from ordeal.app.recorded import stored
 from ordeal.app.recorded.baseline import Baseline
 from ordeal.app.recorded.evidence import Repetition
-from ordeal.app.running import app_baseline, repetition
+from ordeal.app.running import app_baseline, outside_state, repetition
 from ordeal.app.running.app_phases import AppPhases
 from ordeal.config import clients, librdkafka
 from ordeal.config.addresses import LOOPBACK
@@ -57,6 +57,7 @@ class Trial:
         self.folder = runs.create(spec.name, spec.out)
         self.run_id = f"{spec.name}-{time.strftime('%Y%m%dT%H%M%S')}-{os.getpid()}"
         self.started = time.strftime("%Y-%m-%dT%H:%M:%S%z")
+        self.started_unix_ns = time.time_ns()
         self.phases: dict[str, int] = {}  # when each phase began
         self.time_s = spec.time_s  # the duration of the workload
         self.read_back: dict[str, Any] | None = None
@@ -421,8 +422,13 @@ class Trial:
         verdict.draw(self.folder, self.terminal)
         found = verdict.load(self.folder)
         if may_repeat and (step := repetition.suspected_step(self.spec, found)):
-            self._repeat_alone(step)
-            return self._check(may_repeat=False)
+            assert self.app
+            if file := outside_state.changed_file(self.app.app, self.folder, self.spec.name, self.started_unix_ns):
+                why = f"{paths.shown(file)} changed during the trial and may be state of the application"
+                self.terminal.phase("repeat", f"the step {step} is not repeated alone, because {why}")
+            else:
+                self._repeat_alone(step)
+                return self._check(may_repeat=False)
         self.terminal.phase("check", verdict.checked_line(found))
         if outages := availability.longest(verdict.availability_of(self.folder)):
             self.terminal.phase("outage", " · ".join(outages))

@@ -6,7 +6,8 @@ from pathlib import Path
 from ordeal.app.checking.disruptions import Row
 from ordeal.app.declared.declaration import App
 from ordeal.app.recorded.evidence import Repetition
-from ordeal.app.schemas import registry
+from ordeal.app.running import outside_state
+from ordeal.config.addresses import LOOPBACK
 from ordeal.config.spec import Spec
 
 DIRECTORY = "app/repeated"
@@ -17,16 +18,7 @@ def suspected_step(spec: Spec, verdict: Row) -> str:
     first: Row = next((one for one in verdict["violations"] if one["status"] == "violated"), {})
     if not first.get("step") or first["cause"] or first["confirmed"] or spec.repeats_app_steps or spec.fail_fast:
         return ""
-    return "" if _has_state_elsewhere(App.of(spec.app)) else str(first["step"])
-
-
-def _has_state_elsewhere(app: App) -> bool:
-    """A second trial has the same input ids, so it must not reach a user's own database or files."""
-    if app.services.keys() - app.service_commands.keys() - {registry.SERVICE}:
-        return True
-    commands = [*(to.command for to in app.outputs), *(one.feed for one in app.inputs if one.feed.startswith(("file:", "command:")))]
-    names = ("state_dir", "shared_dir", *app.service_commands)
-    return any(text and not any(name.lower() in text.lower() for name in names) for text in commands)
+    return "" if outside_state.is_declared(App.of(spec.app), has_host_names=spec.testbed != LOOPBACK) else str(first["step"])
 
 
 def spec_for(spec: Spec, run: Path, step: str) -> Spec:
@@ -34,5 +26,8 @@ def spec_for(spec: Spec, run: Path, step: str) -> Spec:
 
 
 def result(step: str, verdict: Row) -> Repetition:
-    seen = sorted({one["property"] for one in verdict["violations"] if one.get("step") == step})
-    return Repetition(step, seen, verdict["sentence"] if verdict["verdict"] == "unknown" and not seen else "")
+    """An anomaly that also occurs outside of the step has another cause, such as state that the first trial has left behind."""
+    seen = {one["property"] for one in verdict["violations"] if one.get("step") == step}
+    if anyway := seen & {one["property"] for one in verdict["violations"] if one.get("step") != step}:
+        return Repetition(step, sorted(seen - anyway), f"{min(anyway)} also occurred outside of the step")
+    return Repetition(step, sorted(seen), verdict["sentence"] if verdict["verdict"] == "unknown" and not seen else "")
