@@ -5,6 +5,7 @@ from app_recording import ID, Recording, violated
 
 from ordeal.app import inputs
 from ordeal.app.declared.declaration import App, Destination
+from ordeal.app.recorded import stored
 from ordeal.app.running import alternatives, expectations
 from ordeal.app.running.warmup import Warmup
 from ordeal.errors import OrdealError
@@ -79,6 +80,66 @@ def test_a_threshold_requires_nothing_of_the_amounts_between_the_nearest_that_we
     expect = inputs.expectation(rule.expression)
     bounds = {amount(serial): expect(inputs.Fields.of(ID(serial), 1), "") for serial in range(1000, 2000)}
     assert [bounds[one] for one in (below - 1, below, below + 1, above - 1, above + 1)] == [(0, 0), (0, 0), (0, 2), (0, 2), (2, 2)]
+
+
+SHORT_WARMUP = 100
+REQUIRED = [serial for serial in range(SHORT_WARMUP, 300) if 510 < amount(serial) < 990]  # the warm-up has none of their amounts
+
+
+def behind_a_threshold(missing, size=300, aborted=()):
+    """Only the first inputs are in the warm-up, so the rule has ranges. The inputs in `missing` get no visible output."""
+    recording = Recording(size, outputs=[Destination()])
+    recording.output(*(serial for serial in range(SHORT_WARMUP) if amount(serial) >= 500))
+    recording.commit(SHORT_WARMUP)
+    assert Warmup(recording.collector).poll(recording.logs, 10**9, True)
+    recording.output(*(serial for serial in range(SHORT_WARMUP, size) if amount(serial) >= 500 and serial not in missing))
+    if aborted:
+        recording.transaction(aborted, size, "abort")
+    return recording
+
+
+@pytest.mark.parametrize(
+    ("missing", "size", "verdict"),
+    [
+        ([], 300, "pass"),
+        (REQUIRED[5:6], 300, "unknown"),
+        (REQUIRED[5:7], 300, "unknown"),  # two inputs are neighbours by chance in one of 75 trials
+        (REQUIRED[5:8], 300, "fail"),
+        (REQUIRED[5:30:5], 300, "unknown"),
+        (REQUIRED[5:8] + REQUIRED[10:90:2], 300, "unknown"),  # among so many, three are neighbours by chance
+        ([REQUIRED[5], REQUIRED[5] + 1000], 1300, "unknown"),  # the application drops this amount
+        ([REQUIRED[5]], 1300, "fail"),  # a later input with that amount has an output
+        ([1002], 1300, "fail"),  # the warm-up had its amount
+    ],
+)
+def test_an_amount_that_the_warm_up_lacked_is_lost_only_on_further_evidence(missing, size, verdict):
+    recording = behind_a_threshold(missing, size)
+    recording.commit(size)
+    found = recording.assess("at-least-once")
+    assert (found.verdict, violated(found)) == (verdict, {"app-lost-input": len(missing)} if verdict == "fail" else {})
+    assert ("--app-expect" in found.sentence()) == (verdict == "unknown")
+
+
+@pytest.mark.parametrize(("aborted", "hit", "verdict"), [([5], [], "fail"), ([], [5], "fail"), ([6], [6], "unknown")])
+def test_an_attempt_to_write_the_output_shows_that_the_amount_passes_the_filter(aborted, hit, verdict):
+    recording = behind_a_threshold([REQUIRED[5]], aborted=[REQUIRED[at] for at in aborted])
+    recording.commit(300)
+    assert recording.assess("at-least-once", hit_inputs={"app.request": [ID(REQUIRED[at]) for at in hit]}).verdict == verdict
+
+
+@pytest.mark.parametrize(("waiting", "verdict"), [(1, "unknown"), (10, "fail")])
+def test_uncommitted_inputs_with_such_amounts_are_a_stall_only_on_further_evidence(waiting, verdict):
+    recording = behind_a_threshold(REQUIRED[-waiting:])
+    recording.commit(REQUIRED[-waiting])
+    assert recording.assess("at-most-once", recovery="stuck").verdict == verdict
+
+
+def test_the_inputs_whose_loss_is_not_proven_are_stored(tmp_path):
+    recording = behind_a_threshold([REQUIRED[5]])
+    recording.commit(300)
+    (tmp_path / "app").mkdir()
+    stored.write(recording.assess().evidence, tmp_path)
+    assert stored.read(tmp_path).perhaps_filtered == [(0, ID(REQUIRED[5]))]
 
 
 def test_inputs_that_seem_filtered_but_go_to_another_topic_are_required_there():

@@ -55,8 +55,11 @@ def missing_outputs(evidence: Evidence) -> Iterator[tuple[Input, int, bool]]:
     # An open transaction blocks a later stage, or the restoration of a state store, after the first stage has committed.
     blocked = bool(evidence.held_up) and (evidence.stages or any(set(t.writes) - set(evidence.destinations) for t in evidence.transactions))
     of_key = evidence.last_with_output(evidence.windows)
+    # The proxy does not record the destination of a failed write.
+    attempted = set(itertools.chain(*evidence.hit_inputs.values())) if len(evidence.destinations) == 1 else set()
+    unfiltered = {number for _, number in evidence.perhaps_filtered if number in attempted}
     for one in evidence.visible_inputs:
-        for to in evidence.lacking(one) if evidence.passed(one) else ():
+        for to in ([0] if one.id in unfiltered else evidence.lacking(one)) if evidence.passed(one) else ():
             if not evidence.before_first_commit(one):
                 is_newest = newest.get((to, *one.places[0][:2]), 0) <= one.id
                 if to not in evidence.windows:

@@ -101,8 +101,15 @@ def no_plain_commits(evidence: Evidence) -> str:
     return "no input has both an offset commit outside of a transaction and an output with an append time"
 
 
+def _doubts_of_filter(evidence: Evidence, are_committed: bool) -> list[str]:
+    numbers = {number for _, number in evidence.perhaps_filtered}
+    found = [one.id for one in evidence.visible_inputs if one.id in numbers and evidence.passed(one) == are_committed]
+    why = "have been filtered, because the warm-up had no input with the same amount"
+    return [f"{count(len(found), 'input')} without an output may {why}; the first is {first} (--app-expect)" for first in found[:1]]
+
+
 def doubts_of_loss(evidence: Evidence) -> list[str]:
-    doubts = []
+    doubts = _doubts_of_filter(evidence, are_committed=True)
     if undecided := sum(not certain for _, _, certain in checks.missing_outputs(evidence)):
         doubts.append(f"{undecided:,} missing outputs may be delayed, unmatched or in an open transaction, or precede the first commit")
     if evidence.checkpoints and not any(map(evidence.passed, evidence.visible_inputs)):
@@ -159,7 +166,7 @@ def doubts_of_recovery(evidence: Evidence) -> list[str]:
         map(evidence.passed, evidence.visible_inputs)
     ):
         return ["the group did not commit all inputs, and it is not known which of them must have an output (--app-expect)"]
-    return []
+    return _doubts_of_filter(evidence, are_committed=False)
 
 
 def doubts_of_calm(evidence: Evidence) -> list[str]:

@@ -167,6 +167,7 @@ class Evidence:
     totals: list[int] = field(default_factory=list)  # those whose outputs have a total per key and name no input
     by_content: list[int] = field(default_factory=list)  # those whose outputs name no input and are looked up in the baseline
     poisoned: list[int] = field(default_factory=list)  # the inputs that cannot be parsed
+    perhaps_filtered: list[tuple[int, int]] = field(default_factory=list)  # destinations and input ids; see interpolation.py
     # The trial sets the remaining fields.
     states: list[StateCheck] = field(default_factory=list)
     sign_of_state: str = ""  # what shows that the application keeps state

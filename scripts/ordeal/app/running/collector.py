@@ -12,7 +12,7 @@ from ordeal.app.checking import checks
 from ordeal.app.declared import matching
 from ordeal.app.declared.declaration import BY_CONTENT, FEED, SINK, TOTALS, App, Destination
 from ordeal.app.logs import VISIBLE, Batch, Logs, Record
-from ordeal.app.recorded import transactions
+from ordeal.app.recorded import interpolation, transactions
 from ordeal.app.recorded.baseline import Baseline, Comparison
 from ordeal.app.recorded.evidence import Committed, Evidence, Input, Output, Place, shared
 from ordeal.app.recorded.totals import Totals
@@ -27,6 +27,7 @@ class Collector:
         self.sent: list[Sent] = []  # by a feeder
         self.markers_from_ms = 0  # set when the faults have been healed
         self.totals_from: dict[int, int] = {}  # by destination: the serial number of the first input that is checked
+        self.interpolated: dict[tuple[int, str], frozenset[int]] = {}  # by destination and inferred expectation: amounts without evidence
         self.baseline: Baseline | None = None
         self.comparisons: dict[int, Comparison | Totals] = {}  # by destination, of the latest evidence
         self._matchers: dict[str, matching.Matcher] = {}
@@ -69,7 +70,8 @@ class Collector:
         for to, comparison in self.comparisons.items():
             evidence.states += comparison.conclude({number for destination, number in overdue if destination == to})
         self.comparisons = {}
-        return evidence
+        amounts = {to: some for (to, expect), some in self.interpolated.items() if some and self.app.outputs[to].expect == expect}
+        return interpolation.relaxed(evidence, amounts) if amounts else evidence
 
     def _unattributed(self, logs: Logs, records: list[list[Record]]) -> Evidence:
         app, topics = self.app, {source.topic for source in self.app.inputs}

@@ -18,6 +18,7 @@ RANGES_MAX = 5
 class Rule(NamedTuple):
     basis: str
     counts: list[int | tuple[int, int]]  # by the remainder of an input's serial number; a pair has the bounds
+    interpolated: frozenset[int] = frozenset()  # the amounts that the warm-up did not have
 
     @property
     def expression(self) -> str:
@@ -55,7 +56,8 @@ def _of_ranges(counts: Mapping[int, int], common: int) -> Rule | None:
         return None
     known = {amount: many for many, amounts in ranges for amount in range(amounts[0], amounts[-1] + 1)}
     amounts = (inputs.Fields.of(inputs.make_id(serial), 1).amount for serial in range(inputs.AMOUNTS))
-    return Rule("amount", [known.get(amount, (0, max(known.values()))) for amount in amounts])
+    interpolated = frozenset(known.keys() - dict(seen).keys())
+    return Rule("amount", [known.get(amount, (0, max(known.values()))) for amount in amounts], interpolated)
 
 
 def without_startup(evidence: Evidence, sample: list[Input], destinations: list[int], size_min: int) -> list[Input]:

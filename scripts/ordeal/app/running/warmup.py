@@ -210,6 +210,7 @@ class Warmup:
             claim = f"each input has {outputs} in {to.topic} (observed for {len(sample):,} consecutive inputs without faults)"
             if rule := rules.get(n):
                 to.expect, claim = rule.expression, rule.description(to.topic)
+                self.collector.interpolated[n, to.expect] = rule.interpolated
             self.proposed.append(claim)
             fullest = next(one for one in reversed(sample) if evidence.count(one, n) == max(seen))
             if max(seen) > 1 and _look_alike(evidence.visible_outputs[n, fullest.id], records[n]):
