@@ -242,10 +242,10 @@ def is_diversion(elsewhere: int, inputs: int, usually_elsewhere: int, usual_inpu
 
 
 def calm_diversions(evidence: Evidence) -> Iterator[Finding]:
-    return _diversions(evidence, evidence.calm.from_ms if evidence.calm else 0, sys.maxsize)
+    return diversions(evidence, evidence.calm.from_ms if evidence.calm else 0, sys.maxsize)
 
 
-def _diversions(evidence: Evidence, from_ms: int, to_ms: int) -> Iterator[Finding]:
+def diversions(evidence: Evidence, from_ms: int, to_ms: int) -> Iterator[Finding]:
     """Yields the inputs of an interval that ended in a dead-letter topic, if their share is far above that of the warm-up."""
     poisoned = set(evidence.poisoned)
     for to, name in enumerate(evidence.destinations) if from_ms else ():
@@ -259,5 +259,5 @@ def _diversions(evidence: Evidence, from_ms: int, to_ms: int) -> Iterator[Findin
 
 def lasting_diversions(evidence: Evidence) -> Iterator[Finding]:
     """A circuit breaker may stay open for a while, so only a diversion that has outlasted the recovery timeout is a violation."""
-    yield from _diversions(evidence, evidence.diversion.from_ms, evidence.diversion.to_ms) if evidence.diversion else ()
+    yield from diversions(evidence, evidence.diversion.from_ms, evidence.diversion.to_ms) if evidence.diversion else ()
     yield from calm_diversions(evidence) if evidence.calm and evidence.calm.is_diverting else ()

@@ -12,7 +12,7 @@ from ordeal.app.running.drain import TIMEOUTS_MAX
 from ordeal.app.running.progress import Progress
 from ordeal.app.running.recovery import Recovery, session_s, wall_ms
 from ordeal.app.running.stalls import StallDetector
-from ordeal.app.running.traffic import Traffic
+from ordeal.app.running.traffic import DiversionDetector, Traffic
 from ordeal.testbed.app_hosts import instance_on
 
 CALM_S, CALM_MAX_S = 5, 30
@@ -33,6 +33,7 @@ class CalmPeriod:
         self._relapses_ms: dict[int, list[int]] = defaultdict(list)
         self._began = self._opened = 0.0  # the second is 0 unless a period is in progress
         self._at_opening = self._warmup
+        self._diversions: DiversionDetector | None = None  # since the last interruption
         self._detector = StallDetector(self._progress, recovery)
         self.stall: Stall | None = None  # which has ended the wait
         self._from_ms, self._is_complete, self._must_catch_up, self._was_diverting = 0, False, False, False
@@ -61,7 +62,7 @@ class CalmPeriod:
     def _interrupt(self, instances: Collection[int]) -> None:
         for instance in instances:
             self._relapses_ms[instance].append(wall_ms())
-        self._opened, self._must_catch_up = 0, True
+        self._opened, self._must_catch_up, self._diversions = 0, True, None
         self._progress.mark(needs_commits=self._progress.commit_interval_s < CALM_S)
 
     def is_decided(self) -> bool:
@@ -71,7 +72,8 @@ class CalmPeriod:
             self._interrupt({one.instance for one in recovery.absences} & self._watched)
         self._must_catch_up = self._must_catch_up and not self._progress.has_passed()
         if self._opened and now - self._opened >= self._length_s():
-            self._was_diverting = Traffic.of(self._collector, self._logs).is_diverted(self._at_opening, self._warmup)
+            assert self._diversions
+            self._was_diverting = self._diversions.is_diverting(self._at_opening, Traffic.of(self._collector, self._logs))
             self._is_complete, self._opened = not self._was_diverting, 0
         if self._is_complete or (self._is_overdue() and not self._opened):
             return True
@@ -79,6 +81,7 @@ class CalmPeriod:
             self.stall = self._detector.poll()
         if not self._opened and has_members and not (self._down or self._must_catch_up):
             self._opened, self._from_ms, self._at_opening = now, wall_ms(), Traffic.of(self._collector, self._logs)
+            self._diversions = self._diversions or DiversionDetector(self._collector, self._logs, self._warmup)
         return bool(self.stall)
 
     def _length_s(self) -> float:

@@ -13,7 +13,7 @@ from ordeal.app.running.recovery import Recovery, session_s, wall_ms
 from ordeal.app.running.stalls import StallDetector
 from ordeal.app.running.step_faults import HELD_S, StepFaults
 from ordeal.app.running.topic_feed import TopicFeed
-from ordeal.app.running.traffic import Traffic
+from ordeal.app.running.traffic import DiversionDetector, Traffic
 from ordeal.app.running.wire import Wire
 from ordeal.config.spec import Spec
 from ordeal.errors import usage
@@ -161,12 +161,13 @@ class StepRunner:
     def _await_usual_outputs(self, step: Step, earlier: Traffic) -> bool:
         """A kill in a later step would close a circuit breaker that is stuck, and so hide it. Returns whether the steps can go on."""
         began, from_ms = time.monotonic(), 0
+        detector = DiversionDetector(self._progress.collector, self._progress.logs, self._warmup)
         if step.api == "Produce" and step.error:  # the step may end before its first dead letters have been seen
             earlier = self._traffic()
             self._faults.wait(TRAFFIC_S / 2)
         # Poison records go to that topic too, until the calm period.
         while not (self.diversion or self._app.poison) and time.monotonic() < self._faults.deadline:
-            if not (now := self._traffic()).is_diverted(earlier, self._warmup):
+            if not detector.is_diverting(earlier, now := self._traffic()):
                 break
             if from_ms and (waited_s := time.monotonic() - began) > self._app.patience_s:
                 self.diversion = Diversion(from_ms, wall_ms(), waited_s)
