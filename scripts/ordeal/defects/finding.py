@@ -2,10 +2,12 @@
 
 import dataclasses
 import itertools
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Any, Self
+
+from ordeal.defects.transactions import Span
 
 # These are stages of one failure, and timing decides which check sees it first.
 UNSAFE_COMMIT = ("incomplete-isr.fetches-inspected", "incomplete-isr.isr-inspected", "committed-truncation.fetches-inspected",
@@ -43,6 +45,7 @@ class Finding:
     responders: list[int] = field(default_factory=list)  # the brokers that have accepted writes or fetches of that partition
     producer_ids: list[int] = field(default_factory=list)  # of the affected records
     staged_by: list[str] = field(default_factory=list)  # the transactional ids of the affected offset commits
+    transactions: Sequence[Span] = ()  # of the history, which have processed the affected inputs or staged the offsets; not stored
     prefix: str = ""  # of the topics, groups and transactional ids that were in use
     steps: list[str] = field(default_factory=list)
     step_times: list[int] = field(default_factory=list)
@@ -53,7 +56,7 @@ class Finding:
     @classmethod
     def of_row(cls, row: Mapping[str, Any]) -> Self:
         """Raises TypeError if a field has another type."""
-        given = {one.name: row[one.name] for one in dataclasses.fields(cls) if one.name in row}
+        given = {one.name: row[one.name] for one in dataclasses.fields(cls) if one.name in row and one.name != "transactions"}
         found = cls(**given | ({} if "circumstance" in row else {"recorded_defect": row["defect"]}))
         typed = (
             (str, [found.circumstance, found.prefix, found.recorded_defect, *found.staged_by, *found.steps]),
@@ -66,7 +69,7 @@ class Finding:
         return found
 
     def as_row(self) -> dict[str, Any]:
-        return {name: value for name, value in dataclasses.asdict(self).items() if name != "recorded_defect"}
+        return {name: value for name, value in dataclasses.asdict(self).items() if name not in ("recorded_defect", "transactions")}
 
     def name(self) -> str:
         """Violations with one name count as one finding, unless a known defect explains some of them."""

@@ -3,6 +3,7 @@
 import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
+from datetime import datetime
 from pathlib import Path
 from typing import TypeVar
 
@@ -17,6 +18,7 @@ TRUNCATES = re.compile(r"Truncating (\S+) to offset (\d+) below high watermark (
 LOADS_SNAPSHOT = re.compile(r"partition=(\S+)\] Loading producer state from snapshot file .*?(\d{20})\.snapshot")
 REJECTS = re.compile(r"for producer (\d+) at offset \d+ in partition (\S+): (\d+) \(incoming seq\. number\), (\d+) \(current end")
 OF_PARTITION = re.compile(r"partition=([\w.-]+-\d+)\b|/([\w.-]+-\d+)/\d+\.snapshot")
+TIME = re.compile(r"\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d[.,]\d+(Z|[+-]\d\d:?\d\d)?")
 PARTITION = re.compile(r"[\w.-]+-\d+")
 
 
@@ -30,6 +32,7 @@ class Event:
 @dataclass
 class SkippedMarker(Event):
     transactional_id: str
+    time: datetime | None
 
 
 @dataclass
@@ -82,6 +85,9 @@ class KafkaLogs:
             self._sizes[node] = position
         return dict(self._sizes)
 
+    def ids_with_skipped_markers(self) -> set[str]:
+        return {one.transactional_id for one in self._events if isinstance(one, SkippedMarker)}
+
     def before(self, finding: Finding, kind: type[Kind]) -> list[Kind]:
         sizes = finding.log_sizes
         return [one for one in self._events if isinstance(one, kind) and (not sizes or one.position < sizes.get(one.node, 0))]
@@ -92,7 +98,7 @@ class KafkaLogs:
         elif match := INITIALIZES.search(line):
             self.transactional_ids[int(match[2])] = match[1]
         elif match := SKIPS_MARKER.search(line):
-            yield from (SkippedMarker(node, position, _partition(name), match[2]) for name in PARTITION.findall(match[1]))
+            yield from (SkippedMarker(node, position, _partition(name), match[2], _time(line)) for name in PARTITION.findall(match[1]))
         elif (match := SUCCEEDS_ITSELF.search(line)) and int(match[3]) > int(match[6]) + 1:
             yield SkippedEpoch(node, position, _partition(match[2]), range(int(match[5]), int(match[4])))
         elif match := TRUNCATES.search(line):
@@ -115,6 +121,13 @@ class KafkaLogs:
             self._reloading.discard(replica)
             if "Reloading the producer state snapshots" in line:
                 self._reloading.add(replica)
+
+
+def _time(line: str) -> datetime | None:
+    try:
+        return datetime.fromisoformat(match[0]) if (match := TIME.search(line)) else None
+    except ValueError:
+        return None
 
 
 def _partition(logged: str) -> str:

@@ -12,6 +12,7 @@ Evidence = Callable[[Finding, KafkaLogs], bool]
 OF_MARKERS = ("hanging-transaction", "fused-transactions", "aborted-transaction-read", "lost-commit", "torn-transaction")
 OF_PIPELINE = ("input-skipped", "input-processed-twice", "output-without-commit", "commit-without-output")
 OF_POSITIONS = ("committed-offset-regression", "nonmonotonic-poll", "poll-skip")
+OF_TRANSACTION_INPUTS = (*OF_PIPELINE, *OF_POSITIONS)
 OF_LOST_COMMITS = ("lost-write", "vanished-read", "inconsistent-offsets", "incomplete-isr", "committed-truncation", "end-offset-regression")
 
 
@@ -45,7 +46,9 @@ def _lacks_marker(finding: Finding, logs: KafkaLogs) -> bool:
     for skipped in logs.before(finding, SkippedMarker):
         name, is_there = skipped.transactional_id, skipped.partition in finding.offsets
         is_own = name in own or bool(finding.prefix and name.startswith(finding.prefix))
-        affects_offsets = skipped.partition.startswith("__consumer_offsets/") and finding.property in (*OF_PIPELINE, *OF_POSITIONS)
+        if finding.property in OF_TRANSACTION_INPUTS and not finding.situation:  # a situation has ids of its own
+            is_own &= any(one.transactional_id == name and skipped.time and one.contains(skipped.time) for one in finding.transactions)
+        affects_offsets = skipped.partition.startswith("__consumer_offsets/") and finding.property in OF_TRANSACTION_INPUTS
         affects_records = finding.property not in OF_POSITIONS and (is_there or not finding.offsets)
         if (is_own and (affects_offsets or affects_records)) or (is_there and finding.property == "hanging-transaction"):
             return True
@@ -108,6 +111,8 @@ _DEFECTS = (
         _lacks_marker,
         "a coordinator has logged that it skipped a marker, for that partition and for a transactional id of the violation; "
         "for committed offsets, the partition is one of `__consumer_offsets`; "
+        "for a pipeline or for offsets, it was logged between the start of a transaction that processed that input or staged that "
+        "offset and the next staged offset or initialization of its id; "
         "a probe's violation names no partition, and a hanging transaction needs no id",
     ),
     Defect(

@@ -2,6 +2,7 @@
 
 import dataclasses
 import json
+import time
 
 from ordeal import facts, layout
 from ordeal.config import clients, workloads
@@ -24,6 +25,7 @@ def write(trial) -> None:
         "nodes": [{"id": n, "address": trial.target.address(n)} for n in trial.target.nodes()], "seed": s.seed,
         "time_s": trial.time_s, "target": s.target, "broker": trial.target.title, "plan": s.plan_name, "durability": s.durability, "mutations": s.mutations,
         "config": trial.target.settings() | {"log.flush.interval.messages": effective["log.flush.interval.messages"]},
+        "unix_minus_monotonic_ns": time.time_ns() - time.monotonic_ns(),
         "started": trial.started, "workload": load, "machine": facts.machine(trial.folder), "versions": facts.versions() | trial.target.versions() | clients.versions(logs),
         "protocol_versions": clients.protocol_versions(logs),
         **({"disks": trial.disks} if trial.disks else {}),

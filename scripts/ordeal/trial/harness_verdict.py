@@ -8,6 +8,7 @@ from typing import Any
 from ordeal import pace, paths
 from ordeal.defects.explanation import Explainer, Explanation
 from ordeal.defects.finding import Finding
+from ordeal.defects.transactions import Transactions
 from ordeal.errors import OrdealError
 from ordeal.situations.journal import read_events
 from ordeal.trial import advice, availability, history_verdict, situation_verdict
@@ -32,7 +33,7 @@ def complete(checked: Row, run: Path, promise: str | None, list_all: Callable[[]
     events = read_events(run) if spec.get("situations") else []
     if checked["verdict"] == "fail" or any(event["event"] == "violation" for event in events):
         explainer.logs.read()
-    history_verdict.apply(verdict, explainer, list_all, times)
+    history_verdict.apply(verdict, explainer, list_all, times, Transactions(run, trial, explainer.logs.ids_with_skipped_markers()))
     for name, why in unchecked(checked, spec.get("until_checked", ())).items():
         if not verdict.has_reason(reason := f"{name} was not checked: {why}"):
             verdict.doubt(reason)

@@ -5,19 +5,23 @@ from collections.abc import Callable
 
 from ordeal.defects.explanation import Explainer, Explanation
 from ordeal.defects.finding import Circumstance, Finding
+from ordeal.defects.table import OF_TRANSACTION_INPUTS
+from ordeal.defects.transactions import Transactions
 from ordeal.trial.verdict_builder import Row, VerdictBuilder
 
 OF_ONE_OFFSET = ("lost-write", "vanished-read", "inconsistent-offsets")  # the log has another record there, or none
 
 
-def apply(verdict: VerdictBuilder, explainer: Explainer, list_all: Callable[[], list[Row]], times: tuple[int, int]) -> None:
+def apply(
+    verdict: VerdictBuilder, explainer: Explainer, list_all: Callable[[], list[Row]], times: tuple[int, int], transactions: Transactions
+) -> None:
     """The checker lists only a few violations per property, unless `list_all` is called. `times` are those of the workload."""
     for row in [row for row in verdict.properties if row["status"] == "violated"]:
         listed = _of_property(verdict.violations, row)
-        findings = [_finding(one, times) for one in listed] or [Finding(row["name"], row["why"], *times)]
+        findings = [_finding(one, times, transactions) for one in listed] or [Finding(row["name"], row["why"], *times)]
         explanations = list(map(explainer.explain, findings))
         if len(listed) < row["violated"] and all(one.defect for one in explanations):
-            findings += [_finding(one, times) for one in _of_property(list_all(), row)[len(listed) :]]
+            findings += [_finding(one, times, transactions) for one in _of_property(list_all(), row)[len(listed) :]]
             explanations += map(explainer.explain, findings[len(listed) :])
         if len(findings) < row["violated"] or not all(one.defect for one in explanations):
             verdict.add_finding(findings[0], _resemblance(explanations, row["violated"]), "violated", row["violated"])
@@ -41,7 +45,7 @@ def _resemblance(explanations: list[Explanation], count: int) -> Explanation:
     return next((one for one in explanations if one.resembles), Explanation())
 
 
-def _finding(violation: Row, times: tuple[int, int]) -> Finding:
+def _finding(violation: Row, times: tuple[int, int], transactions: Transactions) -> Finding:
     offsets: dict[str, list[int]] = defaultdict(list)
     for operation in (one for one in violation["operations"] if one.get("topic") is not None):
         offsets[f"{operation['topic']}/{operation['partition']}"] += [operation["offset"]] * (operation["offset"] is not None)
@@ -54,5 +58,6 @@ def _finding(violation: Row, times: tuple[int, int]) -> Finding:
         offsets=dict(offsets),
         producer_ids=sorted({one["producer"]["id"] for one in violation["operations"] if "producer" in one}),
         staged_by=violation.get("staged_by", []),
+        transactions=transactions.concerned(violation["operations"]) if violation["property"] in OF_TRANSACTION_INPUTS else (),
         steps=violation["story"],
     )
