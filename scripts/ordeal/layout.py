@@ -11,7 +11,7 @@ from ordeal.config import addresses, clients, workloads
 from ordeal.config.addresses import CLIENT, CONTROLLER, LISTENERS, Addresses
 from ordeal.config.spec import PAGE_CACHE, Spec
 
-CLIENT_PORT, REPLICATION_PORT, CONTROLLER_PORT = 9092, 9093, 9094
+CLIENT_PORT, REPLICATION_PORT, CONTROLLER_PORT = map(Addresses().port, LISTENERS)
 SLACK_S = 600  # clients stop when they are told to; this is for a harness that died
 VOTERS_MAX = 5  # of the metadata quorum; further nodes follow it as observers
 FIRST_METADATA_NODE = addresses.FIRST_METADATA_NODE

@@ -95,7 +95,7 @@ def expectation(text: str) -> Callable[[Fields, str], Bounds]:
 
     def expect(fields: Fields, topic: str) -> Bounds:
         try:
-            found = eval(code, vars(fields) | {"topic": topic})
+            found = eval(code, vars(fields) | {"topic": topic, "serial_of": serial_of})
         except Exception as error:
             raise usage(
                 f"expect '{text}': {type(error).__name__}: {error}", "the expression may use id, key, n, amount and topic"

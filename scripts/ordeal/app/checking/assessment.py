@@ -173,7 +173,7 @@ class Assessment:
         elif self.is_order_refuted and evidence.ordered:
             notes.append("outputs were out of key order even before the first fault, so order is not required (add --promise ordered)")
         notes += [text for text in coverage.copied_markers(evidence) if text not in self.doubts]
-        notes += coverage.notes_on_order(evidence) if self._is_required(REORDERED) else []
+        notes += coverage.notes_on_order(evidence) if any(one.of is REORDERED and not one.absent for one in self.required) else []
         if evidence.values or not (evidence.states or evidence.by_content):
             notes.append(coverage.note_on_values(evidence))
         if self.disruptions.exits:

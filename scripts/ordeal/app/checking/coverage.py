@@ -41,7 +41,8 @@ def no_order(evidence: Evidence) -> str:
 
 
 def notes_on_order(evidence: Evidence) -> list[str]:
-    spread = 0 if no_order(evidence) else checks.spread_keys(evidence)
+    """The order of some key must have been checked."""
+    spread = checks.spread_keys(evidence)
     return [f"the order of {count(spread, 'key')} was not checked, because their outputs are spread over partitions"] * bool(spread)
 
 

@@ -34,8 +34,9 @@ class StepResults:
 
     def is_confirmed(self, of: Property, step: StepRun | None) -> bool:
         """Whether the step or the fault has led to the anomaly in a trial that had no other."""
-        if len({run.name for run in self._begun} or self._disruptions.faults) == 1:
-            return True
+        return len({run.name for run in self._begun} or self._disruptions.faults) == 1 or self._has_recurred(of, step)
+
+    def _has_recurred(self, of: Property, step: StepRun | None) -> bool:
         again = self._evidence.repetition
         return bool(step and again and again.step == step.name and of.name in again.properties)
 
@@ -43,7 +44,7 @@ class StepResults:
         again, command = self._evidence.repetition, f"To repeat only this step, add --app-steps {step.name}"
         if not again or again.step != step.name:
             return [command]
-        if of.name in again.properties:
+        if self._has_recurred(of, step):
             return ["Repeated alone on a new cluster, this step led to the same violation.", command]
         if again.failure:
             return [f"Repeating this step alone had no result: {again.failure}.", command]

@@ -22,7 +22,7 @@ class Rule(NamedTuple):
 
     @property
     def expression(self) -> str:
-        return f"{self.counts}[id // 1000 % 10**8 % {len(self.counts)}]"
+        return f"{self.counts}[serial_of(id) % {len(self.counts)}]"
 
     def description(self, topic: str) -> str:
         known = Counter(each for each in self.counts if isinstance(each, int))

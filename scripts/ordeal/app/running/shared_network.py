@@ -5,7 +5,7 @@ import errno
 import os
 import re
 import socket
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 
 from ordeal.app.declared import services
 from ordeal.app.declared.declaration import HTTP_SINK, App
@@ -71,9 +71,9 @@ def _resolved(name: str) -> str:
     return ""
 
 
-def warnings(app: App, config: str, inherited: Mapping[str, str] = os.environ) -> Iterator[str]:
+def warnings(app: App, config: str) -> Iterator[str]:
     """Names the settings of the application that seem to point to another cluster, which nothing keeps it from."""
-    variables = {**inherited, **{name: value for name, value in app.env.items() if value is not None}}
+    variables = {**os.environ, **{name: value for name, value in app.env.items() if value is not None}}
     texts = {f"the variable {name}": value for name, value in variables.items() if name in app.env or KAFKA_SETTING.search(name)}
     texts |= {"its command": " ".join(map(app.command_of, range(1, app.instances + 1))), "its configuration file": config}
     own = {app.bootstrap, app.bootstrap.replace("127.0.0.1", "localhost"), *app.services.values()}
