@@ -10,12 +10,26 @@
 
 namespace ordeal::nemesis {
 
+// A message between the nemesis and a companion, with the descriptors that it passes on.
+struct Packet {
+  static constexpr std::size_t kDescriptorsMax = 200;
+
+  nlohmann::json body;
+  std::vector<Fd> descriptors;
+};
+
+Result<std::pair<Fd, Fd>> socket_pair(int type);
+// `channel` is a socket of SOCK_SEQPACKET. The receiver gets its own copies of the descriptors.
+Status send_packet(int channel, const nlohmann::json& body, const std::vector<int>& descriptors = {});
+// Fails with Errc::closed if the other end has been closed, or has sent nothing within the socket's timeout.
+Result<Packet> receive_packet(int channel);
+
 class Companion {
  public:
   // `main` runs in the child, which has only stderr, its end of the control socket and the descriptors in `keep`.
   static Result<Companion> start(const char* name, std::vector<int> keep, const std::function<void(int control)>& main);
 
-  [[nodiscard]] Status send(const nlohmann::json& message) const;
+  [[nodiscard]] Status send(const nlohmann::json& message, const std::vector<int>& descriptors = {}) const;
   [[nodiscard]] Result<nlohmann::json> receive() const;
   [[nodiscard]] Result<nlohmann::json> ask(const nlohmann::json& request) const;  // blocks until the child has answered
   [[nodiscard]] const Fd& control() const { return control_; }

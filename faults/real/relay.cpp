@@ -3,11 +3,10 @@
 #include <linux/sockios.h>
 #include <netdb.h>
 #include <poll.h>
-#include <signal.h>
 #include <sys/ioctl.h>
-#include <sys/prctl.h>
 
 #include <array>
+#include <bit>
 #include <memory>
 #include <vector>
 
@@ -18,7 +17,6 @@ namespace ordeal::nemesis {
 namespace {
 
 constexpr int kRelayRounds = 8;
-constexpr int kListenerFd = 4;  // where the descriptors of the process begin; what lies below is its own
 
 // One direction of a connection.
 struct Flow {
@@ -109,32 +107,30 @@ short wanted(const Connection& connection, bool of_client) {
   return static_cast<short>((out.empty() && !out.ended ? POLLIN : 0) | (in.empty() ? 0 : POLLOUT));
 }
 
-// A packet of the socket pair: where a listener leads to, with its descriptor if it is new. It must not be copied.
-struct RelayOrder {
-  struct {
-    Place to;
-    sockaddr_storage destination{};
-    bool within = false;
-  } route;
-  iovec bytes{&route, sizeof route};
-  alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(int))> space{};
-  msghdr message{.msg_iov = &bytes, .msg_iovlen = 1, .msg_control = space.data(), .msg_controllen = space.size()};
-};
+using AddressBytes = std::array<std::uint8_t, sizeof(sockaddr_storage)>;
+
+// Sets where the listeners for `to` lead. The order for a new listener comes with its descriptor.
+nlohmann::json relay_order(Place to, const sockaddr_storage& destination, bool within = false) {
+  return {{"address", to.address},
+          {"port", to.port},
+          {"destination", std::bit_cast<AddressBytes>(destination)},
+          {"within", within}};
+}
 
 // False when the nemesis is gone.
 bool take_order(int control, std::vector<Listener>& listeners) {
-  RelayOrder order;
-  const ssize_t got = ::recvmsg(control, &order.message, MSG_CMSG_CLOEXEC);
-  const cmsghdr* header = CMSG_FIRSTHDR(&order.message);
-  if (got != static_cast<ssize_t>(sizeof order.route)) return false;
-  if (header != nullptr) {
-    int fd = -1;
-    std::memcpy(&fd, CMSG_DATA(header), sizeof fd);
-    listeners.push_back({Fd(fd), order.route.to, Fd(order.route.within ? ::ioctl(fd, SIOCGSKNS) : -1)});
-    if (order.route.within && !listeners.back().netns) return false;
+  auto order = receive_packet(control);
+  if (!order) return false;
+  const Place to{order->body.at("address"), order->body.at("port")};
+  const bool within = order->body.at("within");
+  for (Fd& socket : order->descriptors) {
+    Fd netns(within ? ::ioctl(socket.get(), SIOCGSKNS) : -1);
+    if (within && !netns) return false;
+    listeners.push_back({std::move(socket), to, std::move(netns)});
   }
+  const auto destination = std::bit_cast<sockaddr_storage>(order->body.at("destination").get<AddressBytes>());
   for (Listener& listener : listeners) {
-    if (listener.to == order.route.to) listener.destination = order.route.destination;
+    if (listener.to == to) listener.destination = destination;
   }
   return true;
 }
@@ -172,21 +168,11 @@ bool take_order(int control, std::vector<Listener>& listeners) {
 }  // namespace
 
 Result<Relay> Relay::start() {
-  int ends[2];
-  if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) return fail_errno(
-      "creating the relay's socket pair");
+  auto process = Companion::start("ordeal-relay", {}, serve);
+  if (!process) return fail(process.error());
   Relay relay;
-  relay.control_ = Fd(ends[0]);
-  Fd theirs(ends[1]);
-  const pid_t pid = ::fork();
-  if (pid < 0) return fail_errno("starting the relay");
-  if (pid > 0) return relay;
-  ::prctl(PR_SET_NAME, "ordeal-relay");
-  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-  if (::dup2(theirs.get(), kListenerFd - 1) < 0) ::_exit(1);
-  ::close_range(0, kListenerFd - 2, 0);  // it must hold neither our pipes nor our namespaces
-  ::close_range(kListenerFd, ~0U, 0);
-  serve(kListenerFd - 1);
+  relay.process_ = std::move(*process);
+  return relay;
 }
 
 Status Relay::redirect(Place to, const std::string& address, std::uint16_t port) {
@@ -194,13 +180,10 @@ Status Relay::redirect(Place to, const std::string& address, std::uint16_t port)
   addrinfo* found = nullptr;
   if (::getaddrinfo(address.c_str(), std::to_string(port).c_str(), &hints, &found) != 0)
     return fail(Errc::invalid_argument, "'" + address + "' is not an IP address");
-  RelayOrder order;
-  order.route.to = to;
-  std::memcpy(&order.route.destination, found->ai_addr, found->ai_addrlen);
+  sockaddr_storage destination{};
+  std::memcpy(&destination, found->ai_addr, found->ai_addrlen);
   ::freeaddrinfo(found);
-  order.message.msg_controllen = 0;
-  if (::sendmsg(control_.get(), &order.message, MSG_NOSIGNAL) < 0) return fail_errno("redirecting the relay");
-  return {};
+  return process_.send(relay_order(to, destination));
 }
 
 Status Relay::carry(const Fd& listener, Place to) { return pass(listener, to, false); }
@@ -208,16 +191,7 @@ Status Relay::carry(const Fd& listener, Place to) { return pass(listener, to, fa
 Status Relay::carry_within(const Fd& listener, Place to) { return pass(listener, to, true); }
 
 Status Relay::pass(const Fd& listener, Place to, bool within) {
-  RelayOrder order;
-  order.route = {to, stored_address(to), within};
-  cmsghdr* header = CMSG_FIRSTHDR(&order.message);
-  header->cmsg_level = SOL_SOCKET;
-  header->cmsg_type = SCM_RIGHTS;
-  header->cmsg_len = CMSG_LEN(sizeof(int));
-  const int fd = listener.get();
-  std::memcpy(CMSG_DATA(header), &fd, sizeof fd);
-  if (::sendmsg(control_.get(), &order.message, MSG_NOSIGNAL) < 0) return fail_errno("passing a listener to the relay");
-  return {};
+  return process_.send(relay_order(to, stored_address(to), within), {listener.get()});
 }
 
 }  // namespace ordeal::nemesis

@@ -11,7 +11,7 @@
 #include <string>
 
 #include "broker/base/result.h"
-#include "faults/real/fd.h"
+#include "faults/real/companion.h"
 #include "faults/real/sockets.h"
 
 namespace ordeal::nemesis {
@@ -26,12 +26,12 @@ class Relay {
   Status carry_within(const Fd& listener, Place to);
   // New connections for `to` go to this IPv4 or IPv6 address instead.
   Status redirect(Place to, const std::string& address, std::uint16_t port);
-  const Fd& alive() const { return control_; }  // hung up when the process is gone
+  const Fd& alive() const { return process_.control(); }  // hung up when the process is gone
 
  private:
   Status pass(const Fd& listener, Place to, bool within);
 
-  Fd control_;
+  Companion process_;
 };
 
 }  // namespace ordeal::nemesis

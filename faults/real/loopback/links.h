@@ -4,6 +4,7 @@
 
 #include <deque>
 #include <map>
+#include <nlohmann/json.hpp>
 #include <optional>
 #include <random>
 #include <set>
@@ -13,6 +14,11 @@
 #include "faults/real/link_filter.h"
 
 namespace ordeal::nemesis {
+
+inline void to_json(nlohmann::json& out, const PortCut& cut) {
+  out = nlohmann::json::array({cut.from, cut.to, cut.port});
+}
+inline void from_json(const nlohmann::json& in, PortCut& cut) { cut = {in.at(0), in.at(1), in.at(2)}; }
 
 // Whether one of `links` names this direction of a connection to the listener `direction.port`.
 bool covers(const std::set<PortCut>& links, const PortCut& direction);

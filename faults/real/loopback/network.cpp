@@ -13,12 +13,6 @@ namespace {
 
 constexpr timeval kProxyTimeout{30, 0};
 
-Result<std::pair<Fd, Fd>> socket_pair(int type) {
-  int ends[2];
-  if (::socketpair(AF_UNIX, type | SOCK_CLOEXEC, 0, ends) != 0) return fail_errno("creating a socket pair");
-  return std::pair(Fd(ends[0]), Fd(ends[1]));
-}
-
 Status check_socket_lookup(Place listener) {
   const Fd socket = begin_connect(listener);
   sockaddr_in own{};
@@ -103,10 +97,10 @@ Result<std::unique_ptr<MessageFaults>> LoopbackNetwork::start_proxy(const Loopba
 }
 
 template <class Response>
-Result<Response> LoopbackNetwork::ask(nlohmann::json order, std::vector<Fd> sockets) const {
-  ORDEAL_TRY(send_packet(channel_.get(), {std::move(order), std::move(sockets)}));
+Result<Response> LoopbackNetwork::ask(const nlohmann::json& order, const std::vector<int>& sockets) const {
+  if (const Status sent = send_packet(channel_.get(), order, sockets); !sent) return fail(sent.error().at("the proxy"));
   const auto response = receive_packet(channel_.get());
-  if (!response) return fail(response.error());
+  if (!response) return fail(response.error().at("the proxy"));
   if constexpr (std::is_void_v<Response>)
     return {};
   else
@@ -147,19 +141,20 @@ Result<std::uint64_t> LoopbackNetwork::end_delay(const std::string& id) const {
 Result<std::vector<ProxyProbe>> LoopbackNetwork::probe(const std::vector<PortCut>& links, bool with_delays) const {
   std::vector<ProxyProbe> probes;
   for (auto link = links.begin(); link != links.end();) {
-    std::vector<Fd> handed;
+    std::vector<Fd> theirs;
+    std::vector<int> handed;
     std::vector<PortCut> some;
-    for (; link != links.end() && handed.size() < Packet::kSocketsMax; ++link) {
+    for (; link != links.end() && handed.size() < Packet::kDescriptorsMax; ++link) {
       ProxyProbe& one = probes.emplace_back(some.emplace_back(*link), Fd(), Fd());
       for (Fd* const own : {&one.sender, &one.receiver}) {
         auto ends = socket_pair(SOCK_STREAM | SOCK_NONBLOCK);
         if (!ends) return fail(ends.error());
         if (::send(ends->first.get(), "p", 1, MSG_NOSIGNAL) != 1) return fail_errno("sending a probe");
         *own = std::move(ends->first);
-        handed.push_back(std::move(ends->second));
+        handed.push_back(theirs.emplace_back(std::move(ends->second)).get());
       }
     }
-    ORDEAL_TRY(ask({{"probe", some}, {"with_delays", with_delays}}, std::move(handed)));
+    ORDEAL_TRY(ask({{"probe", some}, {"with_delays", with_delays}}, handed));
   }
   return probes;
 }

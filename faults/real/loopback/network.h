@@ -5,7 +5,7 @@
 #include <memory>
 
 #include "faults/plan/plan.h"
-#include "faults/real/loopback/orders.h"
+#include "faults/real/loopback/links.h"
 #include "faults/real/messages/message_faults.h"
 #include "faults/real/prober.h"
 
@@ -56,7 +56,7 @@ class LoopbackNetwork final : public LinkFilter {
 
  private:
   template <class Response = void>
-  Result<Response> ask(nlohmann::json order, std::vector<Fd> sockets = {}) const;
+  Result<Response> ask(const nlohmann::json& order, const std::vector<int>& sockets = {}) const;
 
   const Switch& network_;
   Fd channel_;

@@ -8,10 +8,9 @@
 #include <memory>
 
 #include "broker/base/check.h"
-#include "broker/base/json.h"
 #include "faults/real/clock.h"
+#include "faults/real/companion.h"
 #include "faults/real/loopback/admission.h"
-#include "faults/real/loopback/orders.h"
 #include "faults/real/messages/inspector.h"
 #include "faults/real/messages/session.h"
 #include "faults/real/netns.h"
@@ -22,8 +21,6 @@ namespace ordeal::nemesis {
 using nlohmann::json;
 
 namespace {
-
-constexpr std::size_t kOrderMax = 64 << 10;
 
 class Carrier {
  public:
@@ -117,10 +114,8 @@ class Carrier {
   }
 
   void change_links(Instant at) {
-    auto order = receive_packet(link_orders_);
-    if (!order && order.error().code == Errc::closed) ::_exit(0);  // the nemesis has gone
-    ORDEAL_CHECK(order.has_value(), "{}", order.error().text);
-    if (!send_packet(link_orders_, {execute(order->body, order->sockets, at), {}})) ::_exit(0);
+    Packet order = receive_order(link_orders_);
+    tell(link_orders_, execute(order.body, order.descriptors, at));
     admission_.recheck();
   }
 
@@ -175,11 +170,7 @@ class Carrier {
   }
 
   void obey(int from, Instant at) {
-    std::string text(kOrderMax, '\0');
-    const ssize_t got = ::recv(from, text.data(), text.size(), 0);
-    if (got <= 0) ::_exit(0);  // the nemesis has gone
-    text.resize(static_cast<std::size_t>(got));
-    const json order = parse_json(text);
+    const json order = receive_order(from).body;
     if (order.contains("tap")) return tap(order["tap"]);
     if (order.contains("attach")) return attach(order["attach"]);
     if (order.contains("echo")) return tell(from, {{"event", "echo"}, {"requests", rules_.requests()}});
@@ -200,9 +191,15 @@ class Carrier {
     for (const auto& [number, session] : sessions_) session->conversation().disarm(id, at);
   }
 
+  static Packet receive_order(int from) {
+    auto order = receive_packet(from);
+    if (!order && order.error().code == Errc::closed) ::_exit(0);  // the nemesis has gone
+    ORDEAL_CHECK(order.has_value(), "{}", order.error().text);
+    return std::move(*order);
+  }
+
   static void tell(int to, const json& what) {
-    const std::string text = what.dump();
-    if (::send(to, text.data(), text.size(), MSG_NOSIGNAL) < 0) ::_exit(0);
+    if (!send_packet(to, what)) ::_exit(0);
   }
 
   int control_;
