@@ -1,9 +1,10 @@
 """The faults of links without namespaces, as processes of the trial see them on real connections."""
 
 import contextlib
-import os
+import itertools
 import signal
 import socket
+import subprocess
 import time
 from pathlib import Path
 
@@ -15,46 +16,65 @@ from ordeal.trial import testbeds
 
 from .driver import PYTHON, Nemesis
 
+# Each turn of its loop serves everything that has arrived, so a later echo shows that an earlier arrival was printed.
 SERVER = r"""
-import socket, sys, threading
-def echo(connection, peer):
-    try:
-        for data in iter(lambda: connection.recv(99), b""):
-            print(peer[0], data.decode(), flush=True)
-            connection.send(data)
-    except OSError: print(peer[0], "reset", flush=True)
-def serve(listener):
-    while True: threading.Thread(target=echo, args=listener.accept()).start()
-for port in (int(sys.argv[2]) + 1, int(sys.argv[2])):
-    threading.Thread(target=serve, args=(socket.create_server((sys.argv[1], port)),)).start()
+import select, socket, sys
+listeners, peers = [socket.create_server((sys.argv[1], int(sys.argv[2]) + n)) for n in (1, 0)], {}
+while True:
+    for ready in select.select([*listeners, *peers], [], [])[0]:
+        if ready in listeners:
+            connection, (peers[connection], _) = ready.accept()
+            continue
+        try:
+            data = ready.recv(99)
+            print(peers[ready], data.decode() or "end", flush=True)
+            if data and ready.send(data): continue
+        except OSError: print(peers[ready], "reset", flush=True)
+        del peers[ready]
+        ready.close()
 """
-# It sends each line of a file on one connection, and prints what it receives. Its socket is of IPv6, as Java's are.
+# For each line of a file, it prints what it has received, sends the line on its one connection, and reports that on
+# stderr. Its socket is of IPv6, as Java's are.
 CLIENT_PROGRAM = r"""
-import socket, sys, threading, time
+import select, socket, sys
 host, port = sys.argv[1].split(":")
 try: link = socket.socket(socket.AF_INET6); link.connect(("::ffff:" + host, int(port)))
 except OSError: link = socket.create_connection((host, int(port)))
-def receive():
-    try:
-        for data in iter(lambda: link.recv(99), b""): print(data.decode(), flush=True)
-    except OSError: print("reset", flush=True)
-threading.Thread(target=receive).start()
-with open(sys.argv[2]) as lines:
-    while True: link.send(line.strip().encode()) if (line := lines.readline()) else time.sleep(0.005)
+watched, lines = [link], open(sys.argv[2])
+while True:
+    word = lines.readline()
+    while select.select(watched, [], [], 0 if word else 0.005)[0]:
+        try: text = link.recv(99).decode() or "end"
+        except OSError: text = "reset"
+        print(text, flush=True)
+        if text in ("end", "reset"): watched = []
+    if word == "shutdown\n": link.shutdown(socket.SHUT_WR)
+    elif word == "close\n": watched = []; link.close()
+    elif word.strip(): link.send(word.strip().encode())
+    if word: print(file=sys.stderr, flush=True)
+"""
+# It connects once its parent has exited, so it is no descendant of the test's process.
+STRANGER = r"""
+import os, socket, sys, time
+parent = os.getpid()
+if os.fork(): sys.exit()
+while os.getppid() == parent: time.sleep(0.005)
+link = socket.create_connection(tuple(sys.argv[1].split(":")))
+link.send(b"stranger")
+link.recv(9)
 """
 
 
 def eventually(condition):
-    deadline = time.monotonic() + 20
+    """Only the test's own timeout ends the wait."""
     while not condition():
-        assert time.monotonic() < deadline
         time.sleep(0.01)
 
 
 class Trial(Nemesis):
     def __init__(self, addresses):
         super().__init__(str(paths.binary("ordeal-nemesis")), setup=False, options=["--loopback"])
-        self.addresses = addresses
+        self.addresses, self.ticks = addresses, itertools.count()
         nodes, clients = [{"id": "n1", "ip": addresses.node(1)}], [{"id": f"c{n}", "ip": addresses.client(n)} for n in (1, 2)]
         self.call("setup", network="loopback", first_port=addresses.first_port, secured=True, nodes=nodes, clients=clients)
         argv = [PYTHON, "-c", SERVER, addresses.node(1), str(addresses.first_port)]
@@ -63,11 +83,16 @@ class Trial(Nemesis):
     def connect(self, name, host, listener=CLIENT):
         Path(self.folder, f"{name}.in").touch()
         argv = [PYTHON, "-c", CLIENT_PROGRAM, self.addresses.advertised(1, listener), f"{self.folder}/{name}.in"]
-        self.call("spawn", id=name, host=host, argv=["sh", "-c", '"$@"; true', "sh", *argv], stdout=f"{self.folder}/{name}")
+        output = {"stdout": f"{self.folder}/{name}", "stderr": f"{self.folder}/{name}.done"}
+        self.call("spawn", id=name, host=host, argv=["sh", "-c", '"$@"; true', "sh", *argv], **output)
 
     def say(self, name, word):
-        with open(f"{self.folder}/{name}.in", "a") as file:
-            print(word, file=file)
+        """Returns when the client has sent it."""
+        lines, done = Path(self.folder, f"{name}.in"), Path(self.folder, f"{name}.done")
+        with lines.open("a") as file:
+            file.write(f"{word}\n")
+        eventually(lambda: len(done.read_text()) >= lines.read_text().count("\n"))
+        assert not done.read_text().strip(), done.read_text()
 
     def has(self, name, text):
         return text in Path(self.folder, name).read_text()
@@ -77,10 +102,14 @@ class Trial(Nemesis):
         eventually(lambda: self.has(name, word))
 
     def settle(self):
-        """Three round trips of the other client follow whatever was sent before."""
-        for _ in range(3):
-            self.echoes("other", f"tick{time.monotonic_ns()}")
-            time.sleep(0.05)
+        """Returns when whatever no fault holds back has been printed.
+
+        A word takes four turns to be accepted, forwarded, echoed and forwarded back. Each round trip of the other client
+        takes at least one turn of the proxy and of the server.
+        """
+        for _ in range(4):
+            self.echoes("other", f"tick{next(self.ticks)}.")
+        self.say("own", "")
 
 
 @pytest.fixture
@@ -138,17 +167,19 @@ def test_a_partition_hides_the_death_of_the_broker(trial):
     trial.inject("proc.kill", "n1")
     with pytest.raises(ConnectionRefusedError):
         socket.create_connection(tuple(trial.addresses.advertised(1, CLIENT).split(":")))
+    trial.call("matrix")  # the proxy responds after it has read what the broker's death has sent
+    trial.say("own", "")
     assert not trial.has("own", "reset")
     trial.heal(fault)
     eventually(lambda: trial.has("own", "reset"))
 
 
-def test_a_delay_holds_bytes_for_at_least_its_time(trial):
+def test_a_delay_applies_to_the_segments_of_its_link_only(trial):
+    """messages/session_test.cpp shows for how long a segment is held."""
     fault = trial.inject("net.delay", {"from": "c1", "to": "n1"}, by="300ms")
-    began = time.monotonic()
     trial.echoes("own", "late")
-    assert time.monotonic() - began >= 0.3
-    assert "1 segments were delayed" in trial.heal(fault)
+    trial.echoes("other", "punctual")
+    assert trial.heal(fault).startswith("1 segments were delayed")
 
 
 @pytest.mark.parametrize("verb", ["net.reset", "net.half_open"])
@@ -169,11 +200,10 @@ def test_a_fault_that_needs_the_kernel_is_refused(trial, verb):
     assert f"{verb} is not supported" in trial.refused("fault.begin", do=verb, on="n1", params=params)
 
 
-def test_a_connection_from_outside_the_trial_is_reset(trial, tmp_path):
-    result, (host, port) = tmp_path / "result", trial.addresses.advertised(1, CLIENT).split(":")
-    program = f"import socket, time; time.sleep(0.2); s = socket.create_connection(('{host}', {port})); s.send(b'stranger'); s.recv(9)"
-    os.system(f'{PYTHON} -c "{program}" 2> {result} &')  # its parent exits, so it is no descendant of this process
-    eventually(lambda: result.exists() and "ConnectionResetError" in result.read_text())
+def test_a_connection_from_outside_the_trial_is_reset(trial):
+    argv = [PYTHON, "-c", STRANGER, trial.addresses.advertised(1, CLIENT)]
+    assert "ConnectionResetError" in subprocess.run(argv, capture_output=True, text=True).stderr
+    trial.settle()
     assert not trial.has("n1", "stranger")
 
 
