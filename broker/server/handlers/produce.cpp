@@ -162,29 +162,25 @@ env::Task<std::vector<replica::AppendResult>> append_others(Services& services, 
   co_return results;
 }
 
-Refusals internal_topics(const Services& services, const replica::AppendParams& params) {
+// Refuses internal topics and unknown names, and gives the others their ids. The replicas follow the metadata with a
+// delay. Meanwhile, a name must not lead to a topic that has been deleted.
+Refusals resolve_topics(const Services& services, replica::AppendParams& params) {
   Refusals refusals;
   const meta::ImagePtr image = services.metadata.image();
   for (std::size_t i = 0; i < params.requests.size(); ++i) {
-    const std::string topic = topic_of(*image, params.requests[i].at);
-    if (!is_internal_topic(topic) || !image->topic(topic)) continue;
+    replica::PartitionRef& at = params.requests[i].at;
+    const bool is_by_name = at.topic_id.is_zero();
+    const meta::TopicPtr topic = is_by_name ? image->topic(at.topic) : image->topic(at.topic_id);
+    if (!topic) {
+      if (is_by_name) refusals.emplace(i, refused(ErrorCode::unknown_topic_or_partition));
+      continue;
+    }
+    at.topic_id = topic->id;
+    if (!is_internal_topic(topic->name)) continue;
     ORDEAL_MARK("server.produce_to_internal_topic");
     refusals.emplace(i, refused(ErrorCode::invalid_topic_exception));
   }
   return refusals;
-}
-
-// The replicas follow the metadata with a delay. Meanwhile, a name must not lead to a topic that has been deleted.
-void resolve_names(const Services& services, replica::AppendParams& params, Refusals& refusals) {
-  const meta::ImagePtr image = services.metadata.image();
-  for (std::size_t i = 0; i < params.requests.size(); ++i) {
-    replica::PartitionRef& at = params.requests[i].at;
-    if (!at.topic_id.is_zero()) continue;
-    if (const meta::TopicPtr topic = image->topic(at.topic))
-      at.topic_id = topic->id;
-    else
-      refusals.emplace(i, refused(ErrorCode::unknown_topic_or_partition));
-  }
 }
 
 // All batches of a transactional request have one producer.
@@ -241,8 +237,7 @@ env::Task<wire::ProduceResponse> produce(Services& services, const Call& call, w
   if (const ErrorCode fault = fault_of_request(request); fault != ErrorCode::none) {
     results.assign(count, refused(fault));
   } else {
-    Refusals refusals = internal_topics(services, params);
-    resolve_names(services, params, refusals);
+    Refusals refusals = resolve_topics(services, params);
     if (request.transactional_id) co_await admit(services, call, *request.transactional_id, params, refusals);
     results = co_await append_others(services, std::move(params), std::move(refusals));
   }
