@@ -105,13 +105,21 @@ enum class Hosting : std::uint8_t {
   containers,
   external,        // only the clients are in network namespaces
   caller_network,  // the brokers are external, and the clients run in the caller's network
+  loopback,        // there are no namespaces, and a proxy injects the faults of links
 };
-inline constexpr auto kHostingNames = std::to_array<std::string_view>({"local", "containers", "external", "caller"});
+inline constexpr auto kHostingNames =
+    std::to_array<std::string_view>({"local", "containers", "external", "caller", "loopback"});
 
-// Returns an empty string if the facility is supported.
-constexpr std::string_view why_unsupported(Facility facility, Hosting hosting) {
+// Returns an empty string if the fault, which needs that facility, is supported.
+constexpr std::string_view why_unsupported(Verb verb, Facility facility, Hosting hosting) {
   using enum Facility;
   if (facility == signals || facility == delegate || hosting == Hosting::local) return {};
+  if (hosting == Hosting::loopback) {
+    if (verb == Verb::net_refuse || (facility == link_engine && verb != Verb::net_delay))
+      return "without network namespaces, the proxy sees connections and not packets";
+    if (facility == volumes || facility == file_calls) return "without namespaces, no file system can be mounted";
+    return facility == cgroups ? "cgroups need privileges" : "";
+  }
   if (hosting == Hosting::caller_network) return "the nemesis did not create the network";
   if (facility == firewall || facility == link_engine) return {};
   if (hosting == Hosting::external) return "the brokers are external";

@@ -40,7 +40,7 @@ std::optional<Verb> parse_verb(std::string_view name) {
 std::vector<Verb> supported_verbs(Hosting hosting) {
   std::vector<Verb> verbs;
   for (const FaultKind& kind : kFaultKinds) {
-    if (why_unsupported(kind.facility, hosting).empty()) verbs.push_back(kind.verb);
+    if (why_unsupported(kind.verb, kind.facility, hosting).empty()) verbs.push_back(kind.verb);
   }
   return verbs;
 }
@@ -95,6 +95,19 @@ Status check_verbs(const Plan& plan, const std::vector<Verb>& world, std::string
               fmt::format(
                   "plan '{}' needs {}, which {} does not support (supported: {})",
                   plan.name, missing, world_name, able));
+}
+
+Status check_hosting(const Plan& plan, Hosting hosting) {
+  Status found;
+  for_each_fault(plan, [&](Verb verb, const Params& params) {
+    const Facility facility = facility_of(verb, params);
+    const std::string_view why = why_unsupported(verb, facility, hosting);
+    if (why.empty() || !found) return;
+    const bool is_due_to_params = why_unsupported(verb, kind_of(verb).facility, hosting).empty();
+    found = fail(Errc::unsupported, fmt::format("{}{} is not supported: {}", verb_name(verb),
+                                                is_due_to_params ? " with these parameters" : "", why));
+  });
+  return found;
 }
 
 Status check_real(const Plan& plan) {

@@ -259,6 +259,7 @@ Result<Params> parse_params(Verb verb, const std::string& text);
 // Why real processes cannot be given this; empty: they can.
 std::string_view why_not_real(const Params& params);
 Status check_real(const Plan& plan);
+Status check_hosting(const Plan& plan, Hosting hosting);  // names the first fault that is not supported there
 
 // Plans that come with the program: mixed (the default), kills, partitions, pauses, ...
 std::vector<std::string> builtin_plan_names();

@@ -32,6 +32,7 @@ ordeal-nemesis --list-plans         list the built-in plans
 ordeal-nemesis --show-plan NAME     print a built-in plan
 ordeal-nemesis --check-plan PLAN    check that a plan (a file or a built-in name) can run on real processes
                --watched            assume that the brokers can only be observed through the Kafka protocol
+               --loopback           assume that there are no namespaces
                --seed 7 --time 60s  also generate the steps for this seed and duration, to check their number
 ordeal-nemesis --read-plan FILE     validate a plan and print it as JSON; "-" reads stdin
                --origin NAME        use this file name in error messages
@@ -83,11 +84,13 @@ int read_plan(const std::string& path, const std::string& origin) {
   return 0;
 }
 
-int check_plan(const std::string& name, plan::Depth seen, std::optional<std::uint64_t> seed, const std::string& length) {
+int check_plan(const std::string& name, plan::Depth seen, plan::Hosting hosting, std::optional<std::uint64_t> seed,
+               const std::string& length) {
   const auto plan = load(name);
   if (!plan) return refuse(plan.error());
   if (const auto drawn = generate(*plan, name, seed, length); !drawn) return refuse(drawn.error());
   if (const Status able = plan::check_real(*plan); !able) return refuse(able.error());
+  if (const Status able = plan::check_hosting(*plan, hosting); !able) return refuse(able.error());
   const auto refused = scenario::refusals(*plan, seen);
   for (const auto& [what, why, where] : refused) fmt::print(stderr, "{}: {}: {}\n", where, what, why);
   if (!refused.empty()) return kUsage;
@@ -129,13 +132,9 @@ int list_unsupported() {
   for (std::size_t hosting = 0; hosting < plan::kHostingNames.size(); ++hosting) {
     nlohmann::json& reasons = out[plan::kHostingNames[hosting]] = nlohmann::json::object();
     for (const plan::FaultKind& kind : plan::kFaultKinds) {
-      const std::string_view why = plan::why_unsupported(kind.facility, static_cast<plan::Hosting>(hosting));
+      const std::string_view why = plan::why_unsupported(kind.verb, kind.facility, static_cast<plan::Hosting>(hosting));
       if (!why.empty()) reasons[kind.name] = why;
     }
-  }
-  for (const plan::FaultKind& kind : plan::kFaultKinds) {
-    const std::string_view why = nemesis::why_not_on_loopback(kind.verb, kind.facility);
-    if (!why.empty()) out["loopback"][kind.name] = why;
   }
   print_json(out);
   return 0;
@@ -217,12 +216,15 @@ int main(int argc, char** argv) {
   });
   if (help) return fmt::print("{}", kHelp), 0;
   if (!words) return usage(words.error().text);
-  if (loopback) return control(true);
+  if (loopback && check.empty()) return control(true);
   if (examine) return doctor(json);
   if (!proxy.empty()) return refuse(nemesis::run_standalone_proxy(proxy));
   if (faults) return list_faults();
   if (unsupported) return list_unsupported();
-  if (!check.empty()) return check_plan(check, watched ? plan::Depth::protocol : plan::Depth::state, seed, time);
+  if (!check.empty()) {
+    return check_plan(check, watched ? plan::Depth::protocol : plan::Depth::state,
+                      loopback ? plan::Hosting::loopback : plan::Hosting::local, seed, time);
+  }
   if (!read.empty()) return read_plan(read, origin.empty() ? read : origin);
   if (!scenario.empty()) return read_scenario(scenario, origin.empty() ? scenario : origin);
   if (!draw.empty()) return draw_plan(draw, seed, time);

@@ -261,10 +261,10 @@ Status Nemesis::equip(const json& command) {
   if (needed.contains(plan::Facility::file_calls)) needed.erase(plan::Facility::volumes);
   for (const auto& [facility, verb] : needed) {
     const bool supported = world_.delegated.contains(verb) || world_.permitted.contains(verb) ||
-                           plan::why_unsupported(facility, world_.hosting()).empty();
+                           plan::why_unsupported(verb, facility, world_.hosting()).empty();
     if (!supported) continue;  // the plan is refused when it starts
     const bool is_of_proxy = facility == plan::Facility::message_proxy || facility == plan::Facility::link_engine;
-    if (world_.loopback() != nullptr && (is_of_proxy || !why_not_on_loopback(verb, facility).empty())) continue;
+    if (world_.loopback() != nullptr && is_of_proxy) continue;  // it already runs
     const Status installed = facility == plan::Facility::message_proxy
                                  ? start_message_proxy(command)
                                  : world_.equipment.install(facility, command, world_.network());

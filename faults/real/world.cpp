@@ -56,6 +56,7 @@ nlohmann::json exit_fields(const ExitStatus& status) {
 }
 
 plan::Hosting World::hosting() const {
+  if (loopback_ != nullptr) return plan::Hosting::loopback;
   if (!owns_network()) return plan::Hosting::caller_network;
   if (!owns_brokers()) return plan::Hosting::external;
   return in_containers() ? plan::Hosting::containers : plan::Hosting::local;
@@ -83,10 +84,10 @@ Status World::can_do(const plan::Plan& plan) const {
     if (plan::kind_of(verb).facility == plan::Facility::delegate && !delegated.contains(verb))
       return fail(Errc::unsupported, fmt::format("{} needs to be in `delegated` of `setup`", plan::verb_name(verb)));
   }
-  if (loopback_ != nullptr) ORDEAL_TRY(check_on_loopback(plan));
+  if (loopback_ != nullptr) ORDEAL_TRY(plan::check_hosting(plan, hosting()));
   for (const auto& [facility, verb] : plan::facilities_of(plan)) {
     if (delegated.contains(verb)) continue;
-    if (const std::string_view why = plan::why_unsupported(facility, hosting()); !why.empty() && !permitted.contains(verb)) {
+    if (const std::string_view why = plan::why_unsupported(verb, facility, hosting()); !why.empty() && !permitted.contains(verb)) {
       return fail(Errc::unsupported,
                   fmt::format("{} is not supported for brokers in containers: {}", plan::verb_name(verb), why));
     }

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "faults/plan/plan.h"
 #include "faults/real/clock.h"
 #include "faults/real/evidence.h"
 #include "faults/real/loopback/owners.h"
@@ -59,25 +60,6 @@ Result<std::vector<Door>> open_loopback_doors(const std::vector<Host>& hosts, co
 }
 
 }  // namespace
-
-std::string_view why_not_on_loopback(plan::Verb verb, plan::Facility facility) {
-  using enum plan::Facility;
-  if (verb == plan::Verb::net_refuse || (facility == link_engine && verb != plan::Verb::net_delay))
-    return "without network namespaces, the proxy sees connections and not packets";
-  if (facility == volumes || facility == file_calls) return "without namespaces, no file system can be mounted";
-  return facility == cgroups ? "cgroups need privileges" : "";
-}
-
-Status check_on_loopback(const plan::Plan& plan) {
-  const auto check = [](plan::Verb verb, plan::Facility facility) -> Status {
-    const std::string_view why = why_not_on_loopback(verb, facility);
-    if (why.empty()) return {};
-    return fail(Errc::unsupported, fmt::format("{} is not supported: {}", plan::verb_name(verb), why));
-  };
-  for (const plan::Verb verb : plan::verbs_of(plan)) ORDEAL_TRY(check(verb, plan::kind_of(verb).facility));
-  for (const auto& [facility, verb] : plan::facilities_of(plan)) ORDEAL_TRY(check(verb, facility));
-  return {};
-}
 
 bool ProxyProbe::has_arrived(bool is_reverse) const {
   char byte = 0;

@@ -4,16 +4,11 @@
 
 #include <memory>
 
-#include "faults/plan/plan.h"
 #include "faults/real/loopback/links.h"
 #include "faults/real/messages/message_faults.h"
 #include "faults/real/prober.h"
 
 namespace ordeal::nemesis {
-
-// Returns an empty string if the fault works without namespaces.
-std::string_view why_not_on_loopback(plan::Verb verb, plan::Facility facility);
-Status check_on_loopback(const plan::Plan& plan);
 
 struct LoopbackSetup {
   std::uint16_t first_port = 0;  // of each broker's three listeners; the proxy has the door_port() of each

@@ -39,6 +39,12 @@ def check_target(spec: Spec, target: Target) -> None:
         raise usage(f"plan {spec.plan_name}: {cause}", "use --target kafka with a release before 4.0 and --kafka-mode zookeeper")
 
 
+def check_parameters(spec: Spec, file: Path) -> None:
+    """Rejects a fault that needs namespaces only because of its parameters."""
+    if spec.testbed == LOOPBACK and (done := _run("ordeal-nemesis", "--loopback", "--check-plan", str(file))).returncode == USAGE:
+        raise usage(f"plan {spec.plan_name}: {done.stderr.strip()}", shared_network.HINT)
+
+
 def check_workload(spec: Spec, file: Path) -> None:
     """Rejects the fields of a plan's `workload` section that the workload does not have, and wrong values."""
     done = _run("ordeal-workload", "check", spec.workload, str(file))

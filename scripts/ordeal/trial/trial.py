@@ -160,6 +160,7 @@ class Trial:
             s.faults = supported_faults(self.target, self.folder, wipes)
             situation_options.check_rounds(s, s.faults)
         preflight.check_target(s, self.target)
+        preflight.check_parameters(s, self.folder / "plan.yaml")
         preflight.prepare_brokers(s, self.target, self.folder)
         if s.upgrade_to:
             self._upgraded = {node: self.target.upgraded_argv(self.folder, node) for node in self.target.nodes()}
