@@ -36,10 +36,12 @@ class ProxyDelay final : public LinkFault {
     const Status set = world().loopback()->delay(step.id, cuts_of(resolution), step.params.by, step.params.jitter);
     if (!set) return failed(set.error().text);
     probe([this](const Result<Duration>& earliest) {
-      if (earliest && *earliest >= step.params.by) {
+      const bool is_superseded = earliest && first_arrival_ == kForever;
+      if (earliest && !is_superseded && *earliest >= step.params.by) {
         return begun(fmt::format("probes are delayed on {} directed links", links_), invoked);
       }
       const auto undone = world().loopback()->end_delay(step.id);
+      if (undone && is_superseded) return missed("other faults blocked all of its links before a probe arrived", true);
       failed((earliest ? fmt::format("a probe arrived after {:.2f} ms", ms(*earliest)) : earliest.error().text) +
              (undone ? "" : "; the rollback failed too: " + undone.error().text));
     });

@@ -29,11 +29,13 @@ void Admission::add(Fd socket, const Door& door, Instant now) {
 }
 
 Admission::Decision Admission::decide(Caller& caller, Instant now) {
-  // Behind a real partition, the client could not have connected, so nothing that it has sent may arrive later.
-  if (has_hung_up(caller.socket)) return Decision::reject;
-  if (caller.host.empty()) {
-    const auto inode = inode_of_connection(end_of(caller.socket, ::getpeername), end_of(caller.socket, ::getsockname));
-    if (inode.value_or(0) != 0) caller.host = owners.host_of(*inode);
+  if (const bool has_ended = has_hung_up(caller.socket); has_ended || caller.host.empty()) {
+    const ino_t inode =
+        inode_of_connection(end_of(caller.socket, ::getpeername), end_of(caller.socket, ::getsockname)).value_or(0);
+    // Behind a real partition, the client could not have connected, so nothing may arrive after it has given up. One
+    // that has only shut down its sending side still waits for a response.
+    if (has_ended && inode == 0) return Decision::reject;
+    if (inode != 0 && caller.host.empty()) caller.host = owners.host_of(inode);
   }
   const Door& door = *caller.door;
   if (caller.host.empty()) {

@@ -82,7 +82,10 @@ template <class Response>
 Result<Response> LoopbackNetwork::ask(const nlohmann::json& order, const std::vector<int>& sockets) const {
   if (const Status sent = send_packet(channel_.get(), order, sockets); !sent) return fail(sent.error().at("the proxy"));
   const auto response = receive_packet(channel_.get());
-  if (!response) return fail(response.error().at("the proxy"));
+  if (!response) {
+    ::shutdown(channel_.get(), SHUT_RDWR);  // a late response would be taken for that of the next order
+    return fail(response.error().at("the proxy"));
+  }
   if constexpr (std::is_void_v<Response>)
     return {};
   else

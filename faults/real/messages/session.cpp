@@ -77,7 +77,7 @@ bool Session::over() {
 bool Session::reset(const std::set<PortCut>& links, bool both_ends) {
   bool is_affected = false;
   for (End& one : ends_) {
-    if (route_.is_probe || !covers(links, one.link)) continue;
+    if (route_.is_probe || !covers(links, one.link) || !(one.socket || both_ends)) continue;
     is_affected = true;
     if (one.socket) reset_on_close(one.socket);
     one.socket.close();

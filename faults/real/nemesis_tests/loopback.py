@@ -2,6 +2,7 @@
 
 import contextlib
 import itertools
+import os
 import signal
 import socket
 import subprocess
@@ -14,7 +15,7 @@ from ordeal import paths
 from ordeal.config.addresses import CLIENT, REPLICATION
 from ordeal.trial import testbeds
 
-from .driver import PYTHON, Nemesis
+from .driver import PYTHON, Nemesis, alive
 
 # Each turn of its loop serves everything that has arrived, so a later echo shows that an earlier arrival was printed.
 SERVER = r"""
@@ -142,6 +143,18 @@ def test_a_partition_holds_old_and_new_connections_of_one_host(trial, purge):
     assert trial.has("n1", "blocked") != purge
 
 
+@pytest.mark.parametrize("ending", ["shutdown", "close"])
+def test_a_connection_that_has_waited_for_its_link_is_admitted_unless_it_was_closed(trial, ending):
+    fault = trial.inject("net.partition", {"from": "c1", "to": "n1"}, shape="link")
+    trial.connect("new", "c1")
+    trial.say("new", "fresh")
+    trial.say("new", ending)
+    trial.heal(fault)
+    trial.settle()
+    assert trial.has("n1", "fresh") == (ending == "shutdown")
+    eventually(lambda: ending == "close" or trial.has("new", "fresh\nend"))
+
+
 def test_a_one_way_link_delivers_the_request_but_not_the_response(trial):
     fault = trial.inject("net.simplex", {"from": "n1", "to": "c1"}, purge=False)
     trial.say("own", "request")
@@ -182,6 +195,16 @@ def test_a_delay_applies_to_the_segments_of_its_link_only(trial):
     assert trial.heal(fault).startswith("1 segments were delayed")
 
 
+def test_a_delay_does_not_count_if_a_partition_stops_all_of_its_probes(trial):
+    link = {"from": "c1", "to": "n1"}
+    delay = trial.send("fault.begin", do="net.delay", on=link, params={"by": "10m"})
+    trial.event("fault.invoke", timeout=None, kind="net.delay")
+    fault = trial.inject("net.partition", link, shape="link", purge=False)
+    assert trial.answer(delay)["status"] == "superseded"
+    trial.heal(fault)
+    trial.echoes("own", "undelayed")
+
+
 @pytest.mark.parametrize("verb", ["net.reset", "net.half_open"])
 def test_a_reset_reaches_both_ends_at_once_or_the_second_when_it_sends(trial, verb):
     trial.inject(verb, {"from": "n1", "to": "c1"})
@@ -198,6 +221,17 @@ def test_a_reset_reaches_both_ends_at_once_or_the_second_when_it_sends(trial, ve
 def test_a_fault_that_needs_the_kernel_is_refused(trial, verb):
     params = {"percent": 10} if verb == "net.loss" else {}
     assert f"{verb} is not supported" in trial.refused("fault.begin", do=verb, on="n1", params=params)
+
+
+@pytest.mark.long
+def test_a_proxy_that_has_not_responded_in_time_takes_no_further_order(trial):
+    children = Path(f"/proc/{trial.process.pid}/task/{trial.process.pid}/children").read_text().split()
+    [proxy] = [int(pid) for pid in children if Path("/proc", pid, "comm").read_text() == "ordeal-messages\n"]
+    os.kill(proxy, signal.SIGSTOP)
+    assert "does not respond" in trial.answer(trial.send("matrix"), timeout=None)["evidence"]
+    os.kill(proxy, signal.SIGCONT)
+    eventually(lambda: not alive(proxy))
+    trial.process.wait()
 
 
 def test_a_connection_from_outside_the_trial_is_reset(trial):
