@@ -30,8 +30,7 @@ void Admission::add(Fd socket, const Door& door, Instant now) {
 
 Admission::Decision Admission::decide(Caller& caller, Instant now) {
   if (const bool has_ended = has_hung_up(caller.socket); has_ended || caller.host.empty()) {
-    const ino_t inode =
-        inode_of_connection(end_of(caller.socket, ::getpeername), end_of(caller.socket, ::getsockname)).value_or(0);
+    const ino_t inode = inode_of_connection(end_of(caller.socket, ::getpeername), end_of(caller.socket, ::getsockname));
     // Behind a real partition, the client could not have connected, so nothing may arrive after it has given up. One
     // that has only shut down its sending side still waits for a response.
     if (has_ended && inode == 0) return Decision::reject;

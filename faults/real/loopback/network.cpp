@@ -20,9 +20,8 @@ Status check_socket_lookup(Place listener) {
   socklen_t size = sizeof own;
   if (!socket || ::getsockname(socket.get(), reinterpret_cast<sockaddr*>(&own), &size) != 0)
     return fail_errno("connecting on loopback");
-  const auto inode = inode_of_connection({own.sin_addr.s_addr, ntohs(own.sin_port)}, listener);
-  if (!inode) return fail(inode.error());
-  if (*inode == 0) return fail(Errc::unsupported, "this kernel cannot look up TCP sockets (CONFIG_INET_TCP_DIAG)");
+  if (inode_of_connection({own.sin_addr.s_addr, ntohs(own.sin_port)}, listener) == 0)
+    return fail(Errc::unsupported, "this kernel lists TCP sockets neither through sock_diag nor in /proc/net");
   return {};
 }
 

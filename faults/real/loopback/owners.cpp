@@ -80,7 +80,7 @@ ino_t inode_from_tables(Place from, Place to) {
   return 0;
 }
 
-Result<ino_t> inode_of_connection(Place from, Place to) {
+ino_t inode_of_connection(Place from, Place to) {
   // A kernel without sock_diag for TCP responds as it does for an unknown connection.
   static bool has_sock_diag = false;
   const std::optional<ino_t> inode = inode_from_sock_diag(from, to);

@@ -14,8 +14,9 @@
 namespace ordeal::nemesis {
 
 // Returns the inode of the socket that connects `from` to `to`, or 0 if its process has closed it.
-Result<ino_t> inode_of_connection(Place from, Place to);
-// The same from /proc/net, which is much slower. It serves where sock_diag is missing, as in some sandboxes and emulators.
+ino_t inode_of_connection(Place from, Place to);
+// The same from /proc/net, which is much slower. It serves where sock_diag is missing, as in some sandboxes and
+// emulators.
 ino_t inode_from_tables(Place from, Place to);
 
 class SocketOwners {
