@@ -42,7 +42,7 @@ def write(trial) -> None:
 
 def _not_covered(trial) -> list[str]:
     missing = [*(machines.not_covered(trial.spec, trial.app.instances if trial.app else None) if trial.target.has_machines else ()), *trial.target.not_covered(), workloads.find(trial.spec.workload).not_covered, *untold(trial.spec, trial.read_back)]
-    missing += trial.app.clocks.not_covered() if trial.app else []
+    missing += trial.app.not_covered() if trial.app else []
     if trial.spec.nodes < 3:
         missing.append("failover: the cluster has fewer than three brokers")
     return list(dict.fromkeys(missing))

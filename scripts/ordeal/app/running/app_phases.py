@@ -54,6 +54,7 @@ POLL_EVERY_S, PAUSE_MAX_S = 0.5, 5
 MARKERS_S = 2  # how long inputs continue after the cluster has recovered, at least
 JOIN_S = 10  # for an instance that starts later than the others; a standby never joins
 LOG_LINES = 200  # that are searched for the cause of a failed start
+UNPROXIED = "network faults of the service {}, because without namespaces only a service that Ordeal starts is behind the proxy"
 
 
 class AppPhases:
@@ -65,8 +66,11 @@ class AppPhases:
             raise usage("Ordeal cannot start services or an HTTP sink with this cluster, because the trial has no network of its own")
         if self.app.oracle and not target.controlled:
             raise usage("--app-oracle baseline needs a second, empty cluster", "use a target whose brokers Ordeal starts, such as kafka")
-        if target.network == LOOPBACK:
+        self._shares_network, self._untested = target.network == LOOPBACK, list[str]()
+        if self._shares_network:
+            self.app.services = dict(self.app.services)  # the specification keeps the declared addresses, for a replay
             shared_network.fit(self.app, self.spec.addresses)
+            self._untested = [UNPROXIED.format(name) for name in self.app.services if name not in self.app.service_commands]
         placement = (self.app, self.directory, target.bootstrap())
         for_image = (terminal, target.host_names(), target.app_options())
         self.instances = ContainerInstances(*placement, *for_image) if self.app.image else Instances(*placement, self.spec.addresses)
@@ -120,13 +124,17 @@ class AppPhases:
         self.instances.credentials = self._target.workload_credentials  # the target has generated them by now
         s = self.spec
         self.instances.prepare()
-        for text in shared_network.warnings(self.app, self.instances.template()) if self._target.network == LOOPBACK else ():
+        for text in shared_network.warnings(self.app, self.instances.template()) if self._shares_network else ():
             self.terminal.line(f"{self.terminal.paint('warning:', 'yellow', 'bold')} {text}")
+        self.terminal.lines([f"  not tested: {text}" for text in self._untested])
         stamped = {name: {"message.timestamp.type": "LogAppendTime"} for name in self.app.output_topics}
         configs = {name: {"min.insync.replicas": str(s.min_isr)} | stamped.get(name, {}) for name in self.app.topics}
         topics = [{"name": name, "partitions": s.partitions, "replication": s.rf, "configs": own} for name, own in configs.items()]
         config = {"run_id": self.run_id, "bootstrap": self.instances.bootstrap, "topics": topics, "rate": self.feed.lines_per_second}
         (self.directory / "workload.json").write_text(json.dumps(config | {"audit_budget_s": READ_S}, indent=2) + "\n")
+
+    def not_covered(self) -> list[str]:
+        return [*self.clocks.not_covered(), *self._untested]
 
     def close(self) -> None:
         if self._feeder:
@@ -164,7 +172,7 @@ class AppPhases:
             return
         instance = instance_on(name)
         self.exits[instance] += 1
-        if self._target.network == LOOPBACK and not self._faults_from_ms:
+        if self._shares_network and not self._faults_from_ms:
             shared_network.check_exit(self.instances.output(instance).quoted(), instance)
         if self._faults_from_ms or any(self.logs.sizes[to.topic] for to in self.app.outputs) or self.logs.commits:
             return
@@ -273,7 +281,7 @@ class AppPhases:
             cause, hint = f"it has acknowledged no input: {self._feeder.last_rejection}", "check --app-feed"
         else:
             # The pid of a container's launcher is in another network, and on loopback every connection is seen.
-            connected = None if self.app.image or self._target.network == LOOPBACK else connections.seen
+            connected = None if self.app.image or self._shares_network else connections.seen
             output, secured = self._end_of_log(), bool(self.instances.credentials)
             cause, hint = startup.diagnose(output, self.exits.total(), connected, secured)
         return OrdealError(f"{error.message}; {cause}", hint, error.code, error.detail) if cause else error
@@ -318,7 +326,7 @@ class AppPhases:
         drain.conclude(evidence, unhealthy)
         evidence.steps, evidence.stalls, evidence.calm, evidence.last_activities = runs, stalls, calm, last_activities
         evidence.diversion = diversion
-        evidence.notes += self._liveness.notes()
+        evidence.notes += [*self._liveness.notes(), *(f"not tested: {text}" for text in self._untested)]
         evidence.doubts += doubts_of(runs, self.app.steps, self.spec.repeats_app_steps)
         if recovery:
             recovery.describe(evidence)
