@@ -158,6 +158,23 @@ def test_a_case_has_only_the_rounds_that_its_trial_began(tmp_path, begun):
     assert smallest.spec(tmp_path, 1).min_faults == 0
 
 
+@pytest.mark.parametrize(
+    ("typed", "stored", "requested", "expected"),
+    [
+        ("", "loopback", None, "--testbed loopback"),
+        ("--testbed=loopback", "loopback", "namespaces", "--testbed namespaces"),
+        ("--testbed namespaces", "namespaces", None, ""),
+        ("", "namespaces", "loopback", "--testbed loopback"),
+    ],
+)
+def test_a_case_stays_on_loopback_unless_another_testbed_is_requested(tmp_path, typed, stored, requested, expected):
+    (tmp_path / "plan.yaml").write_text("situations: [all]")
+    Journal(tmp_path, {}).record_round("kill n1", "topic")
+    trial = {"spec": {"situations": ["all"], "time_s": 4, "testbed": stored}, "command": f"ordeal run {typed}", "target": "ordeal"}
+    (tmp_path / "trial.json").write_text(json.dumps(trial))
+    assert of_trial(tmp_path, True, requested).arguments == expected.split()
+
+
 def test_the_remaining_step_of_a_plan_moves_to_the_start_of_a_short_trial():
     steps = [{"id": f"r{n}", "when": {"time": f"{n * 5000}ms"}, "hold": "3s"} for n in range(1, 12)]
     small = reductions.reduce(Case([], {"steps": steps, "time": "60s"}), lambda case: "r8" in [one["id"] for one in case.get("steps")])

@@ -9,7 +9,6 @@ from ordeal.arguments import positive
 from ordeal.campaign import findings, jobs, ledger, runner
 from ordeal.cli import Parser
 from ordeal.commands import sim
-from ordeal.config.addresses import LOOPBACK
 from ordeal.config.spec import Spec
 from ordeal.errors import UNKNOWN, VIOLATION, usage, worst
 from ordeal.errors import OUTCOME_WORDS as WORDS
@@ -27,6 +26,7 @@ def parser() -> Parser:
     p.add_argument("--times", "--repeat", type=positive, default=1, metavar="N", help="repeat a trial N times and count the outcomes")
     p.add_argument("--trace", action="store_true", help="print every event of a simulation")
     p.add_argument("--allow-shared", action="store_true", help="start a trial's Compose project even if parts of it cannot be isolated")
+    testbeds.add_options(p, testbeds.AS_STORED)
     sim.add_world_options(p)
     p.add_argument("--json", action="store_true", help="print the results as JSON")
     p.add_argument("--out", metavar="DIR", help="the directory for the ledger of repeated trials (default runs/<time>-replay)")
@@ -53,10 +53,12 @@ def main(arguments, terminal) -> int:
 def _once(arguments) -> None:
     if arguments.times > 1 or arguments.out or arguments.jobs or arguments.cluster or arguments.max_time:
         raise usage("--times and the options of a campaign do not apply to a simulation, which repeats exactly")
+    if arguments.testbed:
+        raise usage("--testbed applies only to a trial on real processes")
 
 
 def _real(arguments, terminal) -> int:
-    spec = load_spec(arguments.what)
+    spec = load_spec(arguments.what, arguments.testbed)
     spec.target_options |= {"allow_shared": True} if arguments.allow_shared and "compose" in spec.target_options else {}
     build.ensure(terminal)
     turns = (jobs.trial_job(f"turn-{turn + 1}", spec, is_listed=not arguments.cluster) for turn in range(arguments.times))
@@ -75,7 +77,7 @@ def _real(arguments, terminal) -> int:
     return worst(outcomes or [UNKNOWN])
 
 
-def load_spec(name: str) -> Spec:
+def load_spec(name: str, testbed: str | None = None) -> Spec:
     """The spec of an earlier run, with its plan as it was resolved then (or as written, when it never got so far)."""
     folder = runs.find(name)
     trial = folder / "trial.json"
@@ -92,5 +94,5 @@ def load_spec(name: str) -> Spec:
     spec.plan_text = resolved.read_text() if drawn else (folder / "plan.yaml").read_text()
     spec.out, spec.consented, spec.sought_finding, spec.minimizes_round = None, False, "", False
     spec.target_options.pop("allow_shared", None)
-    testbeds.choose(spec, LOOPBACK if spec.testbed == LOOPBACK else None)
+    testbeds.choose(spec, testbeds.for_repetition(spec.testbed, testbed))
     return spec

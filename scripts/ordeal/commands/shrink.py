@@ -16,6 +16,7 @@ from ordeal.simulation import simulator, sweeps
 from ordeal.simulation.jobs import Source
 from ordeal.terminal import seconds
 from ordeal.toolchain import build
+from ordeal.trial import testbeds
 
 # What is told before and after, in this order; a scenario has what applies to it.
 SIZES = (("faults", "faults"), ("steps", "script steps"), ("nodes", "nodes"), ("partitions", "partitions"), ("clients", "clients"),
@@ -32,6 +33,7 @@ def parser() -> Parser:
     p.add_argument("--round", metavar="STEPS", help="for a trial: the listed round to minimize (default: the one with the most violations)")
     p.add_argument("--out", metavar="FILE", help="the scenario file to write (default: shrunk.yaml next to the input, or in the current directory for a seed)")
     p.add_argument("--yes", action="store_true", help="for a trial of your own cluster: inject the faults without asking")
+    testbeds.add_options(p, testbeds.AS_STORED)
     sim.add_world_options(p)
     p.add_argument("--json", action="store_true", help="print the result as JSON")
     return p
@@ -49,6 +51,8 @@ def main(arguments, terminal) -> int:
         return stored_trial.shrink(run, Path(arguments.out) if arguments.out else _default_target(run), budget, arguments, terminal)
     if arguments.finding or arguments.round:
         raise usage("--finding and --round apply only to a trial on real processes")
+    if arguments.testbed:
+        raise usage("--testbed applies only to a trial on real processes")
     build.ensure(terminal, ("ordeal-sim",))
     with tempfile.TemporaryDirectory(prefix="ordeal-shrink-") as scratch:
         source, mutations, beside = _source(arguments, Path(scratch), terminal)

@@ -17,9 +17,9 @@ from ordeal.config.spec import Spec
 from ordeal.errors import usage
 from ordeal.situations.composed import IDLE
 from ordeal.situations.journal import read_events
-from ordeal.trial import options
+from ordeal.trial import options, testbeds
 
-OF_ONE_TRIAL = ("--plan", "--scenario", "--time", "--seed", "--out")
+OF_ONE_TRIAL = ("--plan", "--scenario", "--time", "--seed", "--out", "--testbed")
 CONSENT = ("--yes", "--allow-shared")  # a stored trial cannot give it
 REPETITIONS = 3  # of rounds and steps, which depend on timing
 SCENARIO_KEYS = ("cluster", "workload", "script")
@@ -71,13 +71,15 @@ class Case:
         return None if control == self else control
 
 
-def of_trial(run: Path, in_situation: bool) -> Case:
+def of_trial(run: Path, in_situation: bool, testbed: str | None = None) -> Case:
     """Returns the faults that a stored trial has injected. On a user's cluster, situations bring the target's default faults."""
     trial = documents.document(run / "trial.json", spec=dict, command=str, target=str)
     spec, (_, *typed) = trial["spec"], shlex.split(trial["command"]) or [""]
     if typed[:1] != ["run"]:
         raise usage(f"{paths.shown(run / 'trial.json')}: its command is not `ordeal run`", "repeat the trial with that command")
     arguments = [one for one in options.without(typed[1:], *OF_ONE_TRIAL) if one not in (*CONSENT, "--json", "--keep", "--fail-fast")]
+    if testbed := testbeds.for_repetition(spec.get("testbed"), testbed):
+        arguments += ["--testbed", testbed]
     if script := spec.get("script"):
         read = plans.run_parser("--read-scenario", script["text"].encode(), script["origin"], scenarios.HELP)
         return Case(arguments, {key: read[key] for key in SCENARIO_KEYS if key in read}, "--scenario")

@@ -47,9 +47,10 @@ class Result:
 
 
 class Shrinker:
-    def __init__(self, runner: Runner, found: Result, seed: int, reduce_s: float, consent: Sequence[str]):
+    def __init__(self, runner: Runner, found: Result, seed: int, reduce_s: float, consent: Sequence[str], testbed: str | None = None):
         self.result = dataclasses.replace(found, status="unfinished")
         self._runner, self._origin, self._name, self._seed, self._consent = runner, found.run, found.name, seed, consent
+        self._testbed = testbed
         self._smallest_round: Row = {}
         self._reduce_s, self._attempts = reduce_s, 1
         self._rows: dict[str, Row] = {}
@@ -85,7 +86,7 @@ class Shrinker:
 
     def _confirm(self) -> Case | None:
         symptom = symptoms.of(self._origin, self.result.round)[self._name]
-        whole = case.of_trial(self._origin, bool(symptom["situation"]))
+        whole = case.of_trial(self._origin, bool(symptom["situation"]), self._testbed)
         for text in [self.result.round] if self.result.round else symptom["rounds"][:ROUNDS_TRIED]:
             if found := self._minimize_round(whole.with_value("situations", ["replication"]).with_value("rounds", [text])):
                 return found

@@ -28,7 +28,7 @@ def shrink(run: Path, out: Path, budget_s: float, arguments: argparse.Namespace,
         raise usage(f"--round: that round has not shown {name}", f"one of: {shlex.join(rounds)}" if rounds else "leave it out")
     if out.is_dir() or not out.parent.is_dir() or (out.resolve().parent == run.resolve() and out.name in runs.RESULTS):
         raise usage(f"--out {out} cannot be written", "name a new file in an existing directory")
-    whole = case.of_trial(run, bool(found[name]["situation"]))
+    whole = case.of_trial(run, bool(found[name]["situation"]), arguments.testbed)
     with tempfile.TemporaryDirectory() as scratch:
         spec = whole.spec(Path(scratch), 1)
     confinement.check_broker_settings(layout.node_properties(spec, 1, Path()), paths.shown(run / "trial.json"))
@@ -39,7 +39,8 @@ def shrink(run: Path, out: Path, budget_s: float, arguments: argparse.Namespace,
     )
     runner = Runner(own, argparse.Namespace(jobs=1, max_time=budget_s, cluster=None), terminal)
     seed = documents.document(run / "trial.json", seed=int)["seed"]
-    (shrinker := Shrinker(runner, Result(name, run, round=arguments.round or ""), seed, budget_s / 2, ["--yes"] * arguments.yes)).run()
+    sought = Result(name, run, round=arguments.round or "")
+    (shrinker := Shrinker(runner, sought, seed, budget_s / 2, ["--yes"] * arguments.yes, arguments.testbed)).run()
     is_unfinished, result = own.close(is_finished=not runner.is_cut_short), shrinker.result
     page = drafts.write(result, runner.directory)
     terminal.lines([f"{name}: {result.summary()}", *[f"on Ordeal's broker: {result.control}"] * bool(result.control)])

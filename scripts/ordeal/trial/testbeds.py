@@ -18,15 +18,16 @@ from ordeal.testbed import nemesis
 
 TARGETS = (targets.DEFAULT, "kafka")
 FIRST_PORT, SLOTS = 11_000, 200  # with the proxy's, these ports stay below the ephemeral ones
+AS_STORED = "that of the trial, if it is permitted"
 NOTICE = "no namespaces: the trial runs on loopback, without the faults of disks and packets"
 
 
-def add_options(group: argparse._ArgumentGroup) -> None:
+def add_options(group: argparse._ActionsContainer, default: str = "namespaces if they are permitted") -> None:
     group.add_argument(
         "--testbed",
         choices=(NAMESPACES, LOOPBACK),
         help="run each host in a network namespace, or all on loopback behind a proxy, which needs no privileges but cannot inject "
-        "faults of disks and packets (default: namespaces if they are permitted)",
+        f"faults of disks and packets (default: {default})",
     )
 
 
@@ -34,6 +35,11 @@ def choose(spec: Spec, requested: str | None) -> None:
     if requested == LOOPBACK and spec.target not in TARGETS:
         raise usage(f"--testbed {LOOPBACK} is not supported with --target {spec.target}", "use --target ordeal or kafka")
     spec.testbed = requested or (LOOPBACK if spec.target in TARGETS and not nemesis.has_namespaces() else NAMESPACES)
+
+
+def for_repetition(stored: object, requested: str | None) -> str | None:
+    """A trial on loopback is repeated there. One in namespaces falls back to loopback where they are denied."""
+    return requested or (LOOPBACK if stored == LOOPBACK else None)
 
 
 def problem_of_loopback() -> str:
