@@ -11,7 +11,7 @@ import signal
 import sys
 import textwrap
 
-from ordeal import __version__, paths, runs
+from ordeal import __version__, paths, runs, unquoted_commands
 from ordeal.brief_help import BriefHelp, usage_of
 from ordeal.errors import HARNESS, INTERRUPTED, USAGE, OrdealError, meant
 from ordeal.printable import error_text
@@ -110,13 +110,20 @@ class Parser(RepetitionParser):
         self.usage = usage_of(self)
         return paths.spelt(super().format_help())
 
-    def error(self, message: str):
-        hint = ""
-        if message.startswith("unrecognized arguments:"):
-            word = message.split(":", 1)[1].split()[0].split("=")[0]
-            known = [o for a in self._actions for o in a.option_strings]
-            hint = meant(word, known)
-        sys.stderr.write(error_text(message + hint, f"{self.prog.replace('ordeal', paths.COMMAND, 1)} --help", program=self.prog))
+    def parse_args(self, args=None, namespace=None):
+        argv = sys.argv[1:] if args is None else list(args)
+        parsed, unrecognized = self.parse_known_args(argv, namespace)
+        if not unrecognized:
+            return parsed
+        message, word = f"unrecognized arguments: {' '.join(unrecognized)}", unrecognized[0].split("=")[0]
+        near = meant(word, [o for a in self._actions for o in a.option_strings])
+        if found := unquoted_commands.quoted(self, argv, unrecognized[0]):
+            option, command = found
+            self.error(message + (near if word.startswith("--") else ""), f"quote the whole command: {option} {command}")
+        self.error(message + near)
+
+    def error(self, message: str, hint: str = ""):
+        sys.stderr.write(error_text(message, hint or f"{self.prog.replace('ordeal', paths.COMMAND, 1)} --help", program=self.prog))
         raise SystemExit(USAGE)
 
 

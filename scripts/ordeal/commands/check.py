@@ -9,6 +9,7 @@ from pathlib import Path
 
 from ordeal import confinement, paths, runs
 from ordeal.app.declared import guarantees
+from ordeal.arguments import whole_seconds
 from ordeal.cli import Parser
 from ordeal.errors import HARNESS, USAGE, VERDICT_CODES, OrdealError, usage
 from ordeal.printable import printable
@@ -23,7 +24,7 @@ OF_OPERATIONS = (
                      "others (see --model help)"),
     ("initial", "V", "the initial value of a register, as EDN (default nil)"),
     ("export", "FILE", "also write the history to this .jsonl or .edn file"),
-    ("seconds", "N", "the search timeout per object in seconds, after which the result is unknown (default 60)"),
+    ("seconds", "T", "the search timeout per object, after which the result is unknown (default 60s)"),
 )
 ALIASES = {"profile": ["--consistency"], "seconds": ["--timeout"]}
 
@@ -42,7 +43,7 @@ def parser() -> Parser:
                         "'help' lists them")
     p.add_argument("--format", choices=("ordeal", "jsonl", "edn", "log"), help="the format of the history file (default: detected from its content)")
     for name, metavar, text in OF_OPERATIONS:
-        p.add_argument(f"--{name}", *ALIASES.get(name, []), metavar=metavar, help=text)
+        p.add_argument(f"--{name}", *ALIASES.get(name, []), type=whole_seconds if name == "seconds" else str, metavar=metavar, help=text)
     p.add_argument("--report", metavar="PAGE", help="with --model: also render the non-linearizable operations or dependency cycles to this HTML file")
     p.add_argument("--json", action="store_true", help="print the verdict as JSON")
     return p

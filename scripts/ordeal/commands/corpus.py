@@ -7,10 +7,10 @@ import time
 from pathlib import Path
 
 from ordeal import facts, paths
-from ordeal.arguments import positive, positive_duration
+from ordeal.arguments import plan_duration, positive, positive_duration
 from ordeal.campaign import ledger, runner, shards
 from ordeal.cli import Once, Parser
-from ordeal.errors import HARNESS, PASS, UNKNOWN, VIOLATION, usage, worst
+from ordeal.errors import HARNESS, PASS, UNKNOWN, VIOLATION, meant, usage, worst
 from ordeal.terminal import count, seconds
 from ordeal.toolchain import build
 from ordeal.trial import verdict
@@ -34,7 +34,7 @@ def parser() -> Parser:
                         "search resumes where it stopped")
     p.add_argument("--cap", "--cpu-time", type=positive_duration, metavar="T", help="the CPU time limit of each search (default 120s)")
     p.add_argument("--budget", type=positive_duration, metavar="T", help="start no further search after this time; the next invocation runs the remaining ones (default: no limit)")
-    p.add_argument("--time", metavar="T", help="the simulated duration of each run in a search (default: chosen by the simulator)")
+    p.add_argument("--time", type=plan_duration, metavar="T", help="the simulated duration of each run in a search (default: chosen by the simulator)")
     p.add_argument("--real", action="store_true", help="also run trials on real processes, for the bugs that real faults can trigger")
     p.add_argument("--kafka", action="store_true", help="instead, run published bugs of Apache Kafka on the last release that had each and on the first without it")
     p.add_argument("--trials", type=positive, metavar="N", help=f"with --kafka: the number of trials per release (default {KAFKA_TRIALS})")
@@ -120,7 +120,8 @@ def wanted(arguments, bugs: list[dict]) -> list[dict]:
     if arguments.group:
         chosen = [b for b in chosen if b["group"] == arguments.group.upper()]
     if not chosen:
-        raise usage(f"there is no known bug {arguments.bug or ''}{' in group ' + arguments.group if arguments.group else ''}".rstrip(),
+        near = "" if arguments.group else meant(arguments.bug or "", [b["name"] for b in bugs])
+        raise usage(f"there is no known bug {arguments.bug or ''}{' in group ' + arguments.group if arguments.group else ''}".rstrip() + near,
                     "one of: " + ", ".join(b["id"] for b in bugs))
     return chosen
 

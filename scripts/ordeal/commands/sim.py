@@ -9,7 +9,7 @@ import time
 from pathlib import Path
 
 from ordeal import facts, paths
-from ordeal.arguments import positive, positive_duration, seconds_of
+from ordeal.arguments import plan_duration, positive, positive_duration, seconds_of
 from ordeal.campaign import findings, ledger, runner, shards
 from ordeal.cli import Parser
 from ordeal.config import group_protocol, workloads
@@ -55,7 +55,7 @@ def parser() -> Parser:
 
 def add_world_options(p) -> None:
     """What shapes a drawn world; `replay` takes the same."""
-    p.add_argument("--time", metavar="T", help="the simulated duration of each run (default: random)")
+    p.add_argument("--time", type=plan_duration, metavar="T", help="the simulated duration of each run (default: random)")
     p.add_argument("--plan", metavar="FILE|NAME", help="the fault plan: a file, or a name from `./ordeal plans` (default: generated from the seed)")
     p.add_argument("--workload", choices=[c for c in workloads.CHOICES if c != "full"], help="the client workload (default: random)")
     p.add_argument("--group-protocol", choices=group_protocol.CHOICES, help="the group protocol of the group and eos workloads (default: random)")

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 
 from ordeal import paths
 from ordeal.campaign import children
+from ordeal.config import mutations
 from ordeal.errors import HARNESS, PASS, UNKNOWN, USAGE, VIOLATION, OrdealError
 
 KNOWN_CODES = (PASS, VIOLATION, UNKNOWN, HARNESS)
@@ -59,6 +60,8 @@ def ask(*words: str):
 def refusal(stderr: str, command: str = "sim") -> OrdealError:
     """The usage error that ordeal-sim reported, which is the last line with its name."""
     reported = [line.removeprefix("ordeal-sim: ") for line in stderr.splitlines() if line.startswith("ordeal-sim: ")]
+    if reported and (misspelled := re.match(r"--mutate: (.*) is not a known bug", reported[-1])):
+        return mutations.unknown(misspelled[1])
     return OrdealError(reported[-1] if reported else stderr.strip() or "the simulator rejected its options", f"./ordeal {command} --help", USAGE)
 
 

@@ -11,10 +11,11 @@ from ordeal import confinement, credentials, paths, targets
 from ordeal.app.declared import declaration, guarantees, services
 from ordeal.app.declared import flags as app_flags
 from ordeal.app.declared import section as app_section
+from ordeal.arguments import acks as acks_of
 from ordeal.arguments import seconds_of, setting
 from ordeal.arguments import without as without
 from ordeal.cli import Parser
-from ordeal.config import clients, group_protocol, plans, scenarios, workloads
+from ordeal.config import clients, group_protocol, mutations, plans, scenarios, workloads
 from ordeal.config.settings import DEFAULTS, MAX_NODES, WORKLOAD_WITH_APP, plan_keys, range_rule
 from ordeal.config.spec import PAGE_CACHE as PAGE_CACHE  # users' targets import both from here
 from ordeal.config.spec import Spec as Spec
@@ -71,7 +72,7 @@ def add_trial_options(p) -> None:
     load.add_argument("--client", choices=clients.CHOICES, help=f"the Kafka client that runs the workload (default {DEFAULTS['client']})")
     load.add_argument("--client-version", metavar="V", help="with --client java: the version of kafka-clients (default: the newest that Ordeal knows)")
     load.add_argument("--librdkafka", metavar="FILE", help="use this librdkafka shared library instead of the default one")
-    load.add_argument("--acks", choices=("0", "1", "all"), help=f"the producers' acks setting (default {DEFAULTS['acks']})")
+    load.add_argument("--acks", type=acks_of, choices=("0", "1", "all"), help=f"the producers' acks setting; -1 means all (default {DEFAULTS['acks']})")
     load.add_argument("--idempotence", dest="idempotence", action="store_true", default=None, help="enable idempotent producers (default)")
     load.add_argument("--no-idempotence", dest="idempotence", action="store_false", help="disable idempotent producers")
     load.add_argument("--order", "--delivery", choices=workloads.ORDERS, help="the delivery semantics of the pipeline in the full and eos workloads (default exactly-once)")
@@ -308,6 +309,7 @@ def of_command(command: str, out: Path | None = None) -> Spec:
 
 def _check(spec: Spec, arguments) -> None:
     """Each rule names the option that it is about, so that the error can point to the plan if the value came from there."""
+    mutations.check(spec)
     of_clients = next(iter(spec.client_mutations), "")
     rules = (("", not of_clients or spec.client == "native", f"--mutate {of_clients}: this mutation is in the native client, but the trial uses {spec.client}; add --client native"),
              range_rule("nodes", spec.nodes),
