@@ -41,6 +41,11 @@ def test_docs_reports_a_stale_page_and_regenerates_it(ordeal, tmp_path, monkeypa
     assert ordeal("docs")[0] == 0 and "`net.partition`" in page.read_text()
 
 
+def test_the_options_of_a_trial_are_listed_once():
+    page = (reference.DIRECTORY / "commands.md").read_text()
+    assert [page.count(f"| `{option}`") for option in ("--app", "--fail-fast", "--min-isr", "--acks", "--pods")] == [1] * 5
+
+
 def test_help_text_is_safe_as_markdown():
     text = "Use --plan (see docs/formats/plan.md), cli.* or runs/<time>-sim, as `./ordeal sim --seeds` does."
     expected = "Use `--plan` (see [formats/plan.md](../formats/plan.md)), `cli.*` or `runs/<time>-sim`, as `ordeal sim --seeds` does."
