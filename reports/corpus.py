@@ -145,7 +145,7 @@ def markdown(record: dict) -> str:
            "Ordeal is tested against bugs that were reported in Apache Kafka, its clients and related systems. Each bug is reimplemented as a "
            "*mutation* of one decision in Ordeal's broker or native client, and has a [scenario](../formats/scenario.md) that triggers it.", "",
            f"With these scripted scenarios, {headline(rows)}. "
-           "Without a script, [default trials](default-trials.md) and [searches](simulation.md#random-mutants) find fewer.", "",
+           "Without a script, [default trials](default-trials.md) and [searches](simulation.md#searching-for-known-bugs) find fewer.", "",
            "```", "ordeal corpus                      # run every scenario without and with its mutation",
            "ordeal corpus --bug A1 --search    # also search for the bug without its scenario",
            "ordeal corpus --bug B1 --real      # also run it on real processes", "```", "",
@@ -153,13 +153,8 @@ def markdown(record: dict) -> str:
            "property or simulator invariant. [corpus.json](../corpus.json) records the commit, the command and the violations of each result.", "",
            "The *trial* column shows whether a scenario or plan also caught the bug on real processes. A dash means that none was run, "
            "usually because only a simulation can trigger or observe the bug; corpus.json has the reason, if there is one.", ""]
-    searched = [row["search"] for row in rows if row.get("search")]
-    if searched:
-        out += ["The *search* column shows how many independent [searches](simulation.md#searching-for-known-bugs) found the bug, "
-                "possibly through another violation, with their median "
-                f"number of seeds and CPU time. Each search was limited to {_caps(searched)} s of CPU time. A dash means not measured.", ""]
     for letter, title, members in grouped(rows):
-        out += [f"## {letter}: {title}", "", "| ID | Mutation and source | Bug | Violation | Search | Trial |", "|---|---|---|---|---|---|"]
+        out += [f"## {letter}: {title}", "", "| ID | Mutation and source | Bug | Violation | Trial |", "|---|---|---|---|---|"]
         out += [_line(row) for row in members]
         out.append("")
     return "\n".join(out)
@@ -171,16 +166,8 @@ def _line(row: dict) -> str:
         code = "**MISSED**" if row["code"] == MISSED else row["code"]
         what += ("<br>" if what else "") + code + (f": {row['why']}" if row.get("why") else "")
     mutation = f"`{row['name']}`<br>{row.get('source', '')}"
-    cells = [row["id"], mutation, what or "–", row.get("named") or row.get("property") or "–", _searched(row), _real(row)]
+    cells = [row["id"], mutation, what or "–", row.get("named") or row.get("property") or "–", _real(row)]
     return "| " + " | ".join(str(c).replace("|", "\\|").replace("\n", " ") for c in cells) + " |"
-
-
-def _searched(row: dict) -> str:
-    found = row.get("search")
-    if not found:
-        return "–"
-    median = f": {model.plural(found['median_seeds'], 'seed')}, {found['median_cpu_s']:g} s" if "median_seeds" in found else ""
-    return f"{found['found']} of {found['searches']}{median}"
 
 
 def _real(row: dict) -> str:

@@ -104,7 +104,7 @@ def test_the_record_keeps_what_was_not_run_again(tmp_path):
     [row] = second["bugs"]
     assert row["commit"] == "bbb" and row["search"]["commit"] == "aaa"
     text = pages.markdown(second)
-    assert "**MISSED**: its branch never ran" in text and "2 of 3: 4 seeds, 7.5 s" in text and "0 of 1 known bugs" in text
+    assert "**MISSED**: its branch never ran" in text and "0 of 1 known bugs" in text
 
 
 def test_the_page_in_the_documents_says_what_was_recorded():
