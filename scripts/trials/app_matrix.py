@@ -1,4 +1,4 @@
-"""Runs the plan `app` on correct and faulty programs for every guarantee, and prints the table behind docs/guides/application.md.
+"""Runs the plan `app` on correct and faulty programs for every guarantee, and prints a table for docs/evidence/default-trials.md.
 
 .venv/bin/python scripts/trials/app_matrix.py DIRECTORY [--target kafka] [--seeds 20] [--jobs 3] [more options of ordeal run]
 Each trial is recorded in DIRECTORY/ledger.jsonl, so a second start resumes where the first one ended.
