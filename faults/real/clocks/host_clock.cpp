@@ -2,6 +2,7 @@
 
 #include <elf.h>
 #include <fmt/format.h>
+#include <gnu/libc-version.h>
 #include <sys/mman.h>
 
 #include <fstream>
@@ -65,6 +66,7 @@ void HostClock::attach(SpawnSpec& spec) const {
   const char* const inherited = std::getenv("LD_PRELOAD");
   std::string& preload = spec.env.try_emplace("LD_PRELOAD", inherited == nullptr ? "" : inherited).first->second;
   preload += (preload.empty() ? "" : ":") + library_;
+  if (::strverscmp(::gnu_get_libc_version(), "2.34") < 0) preload += ":libdl.so.2";  // it had dlsym until then
   spec.env[kClockVariable] = file_;
 }
 
