@@ -29,13 +29,14 @@ def write_all(directory: Path, document: Document) -> None:
     write(
         directory / "compare.html",
         "compare.html.j2",
-        **document,
+        **document | {"sentence": document["conclusion"], "notes": [document["sentence"], *document["notes"]]},
         name=directory.name,
         kind=KINDS.get(document["exit"], "unknown"),
         word=headline(document),
         configuration=titles(document),
         tiles=[
-            (f"{side['failed']} of {document['counted']}", f"trials of {label} failed", "") for label, side in document["sides"].items()
+            (f"{side['failed']} of {document['counted']}", f"{document['unit']}s of {label} failed", "")
+            for label, side in document["sides"].items()
         ],
         tables=tables(document),
         links={str(page.parent): page.relative_to(directory) for page in reports if page.is_file()},
@@ -49,7 +50,7 @@ def titles(document: Document) -> list[str]:
 
 
 def tables(document: Document) -> dict[str, Table]:
-    violations = [["Property", "Trials of A", "Trials of B", "Corrected p"]]
+    violations = [["Property", *(f"{document['unit'].title()}s of {label}" for label in "AB"), "Corrected p"]]
     violations += [[row["name"], str(row["a"]), str(row["b"]), f"{row['p']:.2g}"] for row in document["findings"]]
     impacts = sorted(
         [kind, label, str(row["faults"]), _spread(row["outage_s"]), _spread(row["recovery_s"])]
@@ -65,7 +66,7 @@ def _spread(seconds: dict[str, float] | None) -> str:
 
 
 def _markdown(document: Document) -> str:
-    lines = [f"## {headline(document)}: {markdown(document['sentence'])}", ""]
+    lines = [f"## {headline(document)}: {markdown(document['conclusion'])}", "", markdown(document["sentence"]), ""]
     lines += [f"- {markdown(line)}" for line in (*titles(document), *document["notes"])]
     for header, *rows in tables(document).values():
         lines += ["", *(f"| {' | '.join(map(markdown, row))} |" for row in (header, ["---"] * len(header), *rows))]

@@ -2,6 +2,7 @@
 
 import functools
 import math
+import os
 import random
 from types import SimpleNamespace
 from xml.etree import ElementTree
@@ -9,8 +10,9 @@ from xml.etree import ElementTree
 import pytest
 
 from ordeal.campaign import availability
-from ordeal.compare import bisection, document, sequential, sides
+from ordeal.compare import bisection, document, progress, sequential, sides, simulated
 from ordeal.compare.comparison import Comparison, Outcome, why_excluded
+from ordeal.compare.stored_case import StoredCase
 from ordeal.errors import OrdealError
 from ordeal.reports import compare as reports
 from ordeal.targets.kafka import kafka_files, kafka_releases
@@ -186,3 +188,73 @@ def test_the_headline_names_allowed_losses_and_too_few_trials(allowed_a, allowed
 def test_a_violation_in_a_situation_is_compared_with_that_situation(checked, reached, why):
     faulty = Outcome(1, frozenset(["duplicate"]), failed_situations=frozenset(["late-write"]))
     assert why_excluded((faulty, Outcome(1, checked=frozenset(checked), reached_situations=frozenset(reached)))) == why
+
+
+def sometimes(*violated):
+    return lambda seed: (always(*violated) if seed % 10 == 0 else always())(seed)
+
+
+@pytest.mark.parametrize(
+    ("a", "b", "trials", "conclusion"),
+    [
+        (always("lost-write"), always(), 100, "B fixes lost-write."),
+        (always("lost-write", "LeaderCompleteness"), always(), 100, "B fixes lost-write."),
+        (always("lost-write"), sometimes("lost-write"), 100, "B makes lost-write rarer, but still fails."),
+        (always(), always("lost-write"), 100, "B introduces lost-write."),
+        (sometimes("lost-write"), always("lost-write"), 100, "B makes lost-write more frequent."),
+        (always("lost-write"), always("lost-write"), 100, "B still fails."),
+        (always("lost-write"), always(), 2, "Only A failed, but too rarely to show that B fixes the bug."),
+        (always(), always("lost-write"), 2, "B failed, but too rarely to show that it is worse than A."),
+        (always(), always(), 100, "Neither side failed, so these trials cannot show a fix."),
+        (always(excluded="missed"), always(), 100, "Most trials could not be compared, so nothing follows from them."),
+    ],
+)
+def test_the_conclusion_is_in_plain_words(a, b, trials, conclusion):
+    assert document.conclusion(compare(a, b, trials)) == conclusion
+
+
+@pytest.mark.parametrize("a", [always(), always("lost-write"), always(excluded="missed")])
+def test_the_estimate_is_exact_if_the_outcomes_repeat(a):
+    assert 1 + progress.pairs_left(compare(a, always(), 1), 100) == len(compare(a, always()).pairs) > 4
+    assert progress.pairs_left(compare(a, always(), 1), 3) == 2
+
+
+@pytest.mark.parametrize(
+    ("own", "left"),
+    [
+        ("", "--target kafka --kafka-version 4.4.0 --set a=1 --set=b=2 --acks=1 --cluster-defaults --plan p.yaml"),
+        ("--kafka-home dir", "--set a=1 --set=b=2 --acks=1 --cluster-defaults --plan p.yaml"),
+        ("--set b=3 --acks all", "--target kafka --kafka-version 4.4.0 --set a=1 --cluster-defaults --plan p.yaml"),
+        ("--set=a=3 --cluster-defaults", "--target kafka --kafka-version 4.4.0 --set=b=2 --acks=1 --plan p.yaml"),
+    ],
+)
+def test_what_a_side_names_is_removed_from_the_case(own, left):
+    options = "--target kafka --kafka-version 4.4.0 --set a=1 --set=b=2 --acks=1 --cluster-defaults --plan p.yaml"
+    assert StoredCase("", [], options.split()).options_beside(own.split()) == left.split()
+
+
+@pytest.mark.parametrize(
+    ("options", "simulated_as"),
+    [
+        ("", "--small"),
+        ("--scenario=s --target ordeal --mutate m", "--scenario s --mutate m"),
+        ("--target kafka", None),
+        ("--mutate m --testbed=loopback", None),
+        ("--mutate m --set a=1", None),
+        ("--keep --mutate m", None),
+        ("--mutate m --keep", None),
+    ],
+)
+def test_only_options_that_a_simulation_honors_are_simulated(options, simulated_as):
+    source = simulated.source_of(options.split())
+    assert (source and " ".join(source.options)) == simulated_as
+
+
+def test_a_build_is_simulated_only_by_a_simulator_that_is_no_older(tmp_path):
+    broker, simulator = tmp_path / "ordeal-broker", tmp_path / "ordeal-sim"
+    broker.touch()
+    assert not simulated.source_of(["--broker-binary", str(broker)])
+    simulator.touch()
+    assert simulated.source_of(["--broker-binary", str(broker)]).command == [str(simulator)]
+    os.utime(simulator, (0, 0))
+    assert not simulated.source_of(["--broker-binary", str(broker)])

@@ -25,7 +25,8 @@ LAYERS = (
     "app",
     "trial conform bench",
     "campaign",
-    "simulation compare hunt",
+    "simulation hunt",
+    "compare",
     "validation dev",
     "commands __init__",
 )

@@ -45,6 +45,7 @@ def check_parallel(arguments: argparse.Namespace, spec: Spec) -> None:
 class Runner(contextlib.AbstractContextManager["Runner"]):
     def __init__(self, ledger: Ledger, arguments: argparse.Namespace, terminal: Terminal):
         self.ledger, self.directory, self.terminal = ledger, ledger.file.parent, terminal
+        self.terminal_of_trials = terminal
         self.jobs: int | None = arguments.jobs
         self.deadline = time.monotonic() + (arguments.max_time or math.inf)
         self.is_cut_short = self._is_unsafe = False
@@ -70,7 +71,7 @@ class Runner(contextlib.AbstractContextManager["Runner"]):
         """
         running: set[futures.Future[Row]] = set()
         waiting, progress = iter(jobs), Progress(total)
-        site = Site(self.directory, self.terminal, self.ledger.findings)
+        site = Site(self.directory, self.terminal_of_trials, self.ledger.findings)
         with workers.connect(self.cluster, self.jobs or (1 if trials else build.jobs()), trials, site) as pool:
             while True:
                 while len(running) < pool.slots() and (job := next(waiting, None)):

@@ -55,6 +55,7 @@ def _bisect(sides: list[str], trials: campaign.Campaign, terminal: Terminal) -> 
     found = trials.describe(last, series(before), series(after))
     first = sides[sides.index(before) + 1 : sides.index(after) + 1] if last.difference() else []
     if first:
+        found["conclusion"] = f"The verdict changes with {' or '.join(first)}. {found['conclusion']}"
         found["sentence"] = f"the verdict changes with {' or '.join(first)}: {found['sentence']}"
     return trials.conclude(found | {"exit": PASS if len(first) == 1 else UNTESTABLE, "first": first})
 

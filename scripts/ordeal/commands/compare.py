@@ -15,6 +15,7 @@ def parser() -> Parser:
         "to both sides.\nThe exit code suits `git bisect run`: 0 if B violated no guarantee, 1 if it did, and 125 if it could not be "
         "tested.",
         "  ./ordeal compare 4.3.1 4.4.0 --plan kills\n"
+        "  ./ordeal compare 4.4.0 ./patched-kafka --case runs/latest\n"
         "  ./ordeal compare default unclean.leader.election.enable=true --promise durable\n"
         "  ./ordeal compare 'app:python old.py' 'app:python new.py' --promise exactly-once",
     )
@@ -34,5 +35,5 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
     trials = campaign.Campaign("compare", [arguments.a, arguments.b], arguments, terminal)
     a, b = trials.series(arguments.a, "a"), trials.series(arguments.b, "b")
     with trials.runner:
-        comparison = trials.compare(a, b)
-    return trials.conclude(trials.describe(comparison, a, b))
+        found = trials.simulate(arguments.a, arguments.b) or trials.describe(trials.compare(a, b), a, b)
+    return trials.conclude(found)

@@ -14,12 +14,12 @@ from ordeal import facts, paths, targets
 from ordeal.campaign import ledger, runner
 from ordeal.campaign.jobs import Job
 from ordeal.cli import Parser
-from ordeal.compare import document, sides
+from ordeal.compare import document, progress, sides, simulated, stored_case
 from ordeal.compare.comparison import UNTESTABLE, Comparison
 from ordeal.compare.series import Series
 from ordeal.config.spec import Spec
-from ordeal.errors import HARNESS, INTERRUPTED, OrdealError, usage
-from ordeal.terminal import Terminal
+from ordeal.errors import HARNESS, INTERRUPTED, VIOLATION, OrdealError, usage
+from ordeal.terminal import Terminal, count
 from ordeal.toolchain import build
 from ordeal.trial import options
 
@@ -27,6 +27,11 @@ TRIALS_MAX = 1000
 
 
 def add_options(p: argparse.ArgumentParser) -> None:
+    p.add_argument(
+        "--case",
+        metavar="RUN",
+        help="repeat the faults of this failed trial or finding of a hunt, and count only the property that it violated",
+    )
     p.add_argument("--trials", type=int, default=100, metavar="N", help="the most trials per side (default 100)")
     p.add_argument(
         "--resolution",
@@ -62,21 +67,44 @@ class Campaign:
         self._arguments, self._terminal, self._parser = arguments, terminal, Parser(name, "", "")
         options.add_run_options(self._parser)
         build.ensure(terminal)
+        self._properties, self._notes_of_simulations = arguments.property, list[str]()
+        self._shared = list(self._common_options())
+        if arguments.case:
+            self._add_case(every)
         self._sides = {side: self._resolve(side) for side in every}
+        if len({bool(spec.situations) for _, spec in self._sides.values()}) > 1 and not any(map(self._has_plan, every)):
+            terminal.line("not every side supports the default plan, so all use the plan mixed")
+            self._shared += ["--plan", "mixed"]
+            self._sides = {side: self._resolve(side) for side in every}
         fingerprint = ledger.fingerprint_of_trials((spec for _, spec in self._sides.values()), runner.identity_of(arguments))
         for side in (every[0], every[-1]):
             self.make_ready(side)
         own = ledger.OwnLedger(name, arguments.out, fingerprint)
         self.runner, self.directory = runner.Runner(own, arguments, terminal), own.file.parent
         self._first_seed = own.new_seed if arguments.seed is None else arguments.seed
+        if all(spec.target in ("ordeal", "kafka") for _, spec in self._sides.values()):  # others may have to ask for consent
+            self.runner.terminal_of_trials = progress.LiveOnly(terminal)
+
+    def _add_case(self, every: list[str]) -> None:
+        if any(map(self._has_plan, every)):
+            raise usage("--case brings its own faults", "leave out --plan and --scenario")
+        case = stored_case.read(self._arguments.case, self._arguments.testbed)
+        own = [*self._shared, *(word for side in every for word in sides.options_of(side))]
+        self._shared[:0] = case.options_beside(own)
+        self._properties = self._properties or case.properties
+        self._terminal.phase("case", case.finding)
+
+    def _options(self, side: str) -> list[str]:
+        return [*self._shared, *sides.options_of(side)]
+
+    def _has_plan(self, side: str) -> bool:
+        given = self._parser.parse_args(self._options(side))
+        return bool(given.plan or given.scenario)
 
     def _resolve(self, side: str) -> tuple[str, Spec]:
-        words = [*self._common_options(), *sides.options_of(side)]
+        words = self._options(side)
         given = self._parser.parse_args(words)
         spec = options.resolve(given)
-        if spec.situations and given.plan is None:  # the other side may not have that default
-            words += ["--plan", "mixed"]
-            spec = options.resolve(self._parser.parse_args(words))
         if spec.app.get("steps") and given.plan is None and not (given.app_steps or side.startswith("app:")):
             words += ["--plan", "app"]
             spec = options.resolve(self._parser.parse_args(words))
@@ -92,7 +120,7 @@ class Campaign:
             target.make_ready(self._terminal)
 
     def series(self, side: str, label: str) -> Series:
-        return Series(side, label, self._sides[side][0], self._arguments.property, self.runner.ledger)
+        return Series(side, label, self._sides[side][0], self._properties, self.runner.ledger)
 
     def seeds(self, *sides: Series) -> Iterator[int]:
         """Runs the sides, and yields the seeds that all have finished. The statistics require that these stay in order."""
@@ -103,9 +131,7 @@ class Campaign:
             for number, seed in enumerate(every):
                 if number and not all(side.has_run(seed) for side in sides) and self.runner.is_over():
                     return
-                for side in sides[:: -1 if number % 2 else 1]:
-                    self._terminal.lines([] if side.has_run(seed) else [f"\n{side.title}, seed {seed}:"])
-                    yield side.job(seed)
+                yield from (side.job(seed) for side in sides[:: -1 if number % 2 else 1])
 
         due = every.start
         for _ in self.runner.run(jobs(), trials=True, timed=False):
@@ -113,21 +139,45 @@ class Campaign:
                 yield due
                 due += 1
 
+    def simulate(self, a: str, b: str) -> dict[str, Any] | None:
+        """Returns the result if both sides can be simulated, and that shows a difference."""
+        of_a, of_b = (simulated.source_of(self._options(side)) for side in (a, b))
+        if not of_a or not of_b or of_a == of_b or self._properties or self._arguments.cluster:
+            return None
+        build.ensure(self._terminal, [simulated.PROGRAM])
+        both = simulated.Simulations(a, "a", of_a), simulated.Simulations(b, "b", of_b)
+        seeds = range(self._first_seed, self._first_seed + self._arguments.trials)
+        comparison = simulated.compare(*both, seeds, self.runner, self._arguments.resolution / 100)
+        if simulated.is_decided(comparison):
+            found = self.describe(comparison, *both)
+            return found | {"notes": [*found["notes"], "Simulations decided this. For trials on real processes, name a --testbed."]}
+        if comparison.pairs:
+            self._terminal.phase("simulate", f"{count(len(comparison.pairs), 'pair')} showed no clear difference, so trials follow")
+        self._notes_of_simulations = [f"B failed a simulation: {one.directory}" for _, one in comparison.pairs if one.violated][:1]
+        return None
+
     def compare(self, a: Series, b: Series) -> Comparison:
         from ordeal.reports.compare import write_all  # --help must work before Jinja is installed
 
         comparison = Comparison(self._arguments.resolution / 100)
+        pairs = progress.Pairs(comparison, self._arguments.trials)
+        self._terminal.phase("compare", f"A: {a.title} · B: {b.title} · the first pair of trials gives an estimate of the time")
         for seed in self.seeds(a, b):
             comparison.pairs.append((a(seed), b(seed)))
             interim = self.describe(comparison, a, b)
-            self._terminal.phase("compare", interim["sentence"])
-            write_all(self.directory, interim | {"exit": INTERRUPTED, "sentence": f"unfinished: {interim['sentence']}"})
+            self._terminal.phase(f"pair {len(comparison.pairs)}", pairs.line_of_last())
+            write_all(
+                self.directory, interim | {"exit": INTERRUPTED} | {key: f"unfinished: {interim[key]}" for key in ("conclusion", "sentence")}
+            )
             if comparison.finished:
                 break
         return comparison
 
-    def describe(self, comparison: Comparison, a: Series, b: Series) -> dict[str, Any]:
-        return document.describe(comparison, a, b) | self._facts
+    def describe(self, comparison: Comparison, a: document.Side, b: document.Side) -> dict[str, Any]:
+        found = document.describe(comparison, a, b) | self._facts
+        if self._notes_of_simulations:
+            found |= {"exit": VIOLATION, "notes": [*self._notes_of_simulations, *found["notes"]]}
+        return found
 
     @cached_property
     def _facts(self) -> dict[str, Any]:
@@ -146,8 +196,8 @@ class Campaign:
         for table in tables(found).values():
             widths = [max(map(len, column)) + 2 for column in zip(*table, strict=True)]
             terminal.lines(["", *("  " + "".join(map(str.ljust, row, widths)).rstrip() for row in table)])
-        terminal.lines(["", f"{headline(found)}  {found['sentence']}"])
-        terminal.lines(f"  {line}" for line in (*titles(found), *found["notes"]))
+        terminal.lines(["", f"{headline(found)}  {found['conclusion']}"])
+        terminal.lines(f"  {line}" for line in (found["sentence"], *titles(found), *found["notes"]))
         terminal.line(f"  report  {paths.shown(self.directory / 'compare.html')}")
         if self._arguments.json:
             print(json.dumps(found))

@@ -66,6 +66,7 @@ def why_excluded(pair: Pair) -> str:
 class Comparison:
     resolution: float  # the lowest failure rate that must not go unnoticed
     pairs: list[Pair] = field(default_factory=list)
+    unit: str = "trial"  # or simulation
 
     @property
     def counted(self) -> list[Pair]:

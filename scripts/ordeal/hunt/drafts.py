@@ -21,6 +21,7 @@ from ordeal.terminal import count
 EXPECTED = {"broker-crash": "no broker exits by itself", "no-recovery": "the cluster recovers once every fault is healed"}
 SECRET = re.compile(r"password|secret|jaas|\.key$")  # a draft is meant to be published
 CASE = "shrunk.yaml"
+INDEX = "finding.json"  # from which `ordeal compare --case` finds the trial
 
 
 def summary(result: Result) -> Row:
@@ -66,6 +67,7 @@ def write(result: Result, directory: Path) -> Path:
         "log": evidence.log_lines(run, symptom),
         "report": os.path.relpath(run / "report.html", directory),
     }
+    (directory / INDEX).write_text(json.dumps({"schema": 1, "name": result.name, "report": document["report"]}) + "\n")
     return write_finding(directory, document)
 
 

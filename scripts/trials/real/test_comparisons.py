@@ -1,11 +1,14 @@
 """`ordeal compare` and `ordeal bisect` on real processes."""
 
 import json
+from pathlib import Path
 
 import pytest
 from harness import ordeal, told
 
 from ordeal import paths
+from ordeal.hunt import drafts, symptoms
+from ordeal.hunt.shrinking import Result
 
 BUG = "fetch.lso_inclusive"
 FAULTY = f"--mutate {BUG}"
@@ -33,8 +36,38 @@ def test_two_binaries_get_the_same_faults(tmp_path):
 
 @pytest.mark.long
 def test_a_planted_bug_fails_a_comparison_with_default_settings(tmp_path):
-    found = run(tmp_path, "compare", "default", FAULTY, "--scenario", BUG)
-    assert (found["result"], found["exit"], found["sides"]["A"]["failed"]) == ("worse", 1, 0), found
+    found = run(tmp_path, "compare", "default", FAULTY, "--scenario", BUG, "--testbed", "namespaces")
+    assert (found["result"], found["exit"], found["sides"]["A"]["failed"], found["unit"]) == ("worse", 1, 0, "trial"), found
+
+
+@pytest.mark.parametrize(("order", "code", "conclusion"), [(1, 0, "B fixes "), (-1, 1, "B introduces ")])
+def test_simulations_decide_between_two_mutations(tmp_path, order, code, conclusion):
+    bug = "repl.truncate_to_hw"
+    found = run(tmp_path, "compare", *[f"--mutate {bug}", "default"][::order], "--scenario", bug, "--seed", "1")
+    assert (found["unit"], found["exit"]) == ("simulation", code), found
+    assert found["conclusion"].startswith(conclusion) and "lost-write" in found["conclusion"]
+
+
+@pytest.mark.long
+def test_equal_simulations_decide_nothing_and_the_plan_is_that_of_a_default_trial(tmp_path):
+    done = ordeal(tmp_path, "compare", "default", FAULTY, "--trials", "1", "--json", timeout_s=1200)
+    found = json.loads(done.stdout)
+    assert found["unit"] == "trial" and "1 pair showed no clear difference" in done.stderr, told(done)
+    assert json.loads(Path(found["pairs"][0]["A"]["run"], "trial.json").read_text())["plan"] == "situations"
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("is_finding", [False, True])
+def test_a_failed_trial_or_its_finding_is_the_case(tmp_path, is_finding):
+    faulty, failed = "--mutate grp.expire_staged", tmp_path / "failed"
+    (tmp_path / "plan.yaml").write_text("{situations: [expiry-of-staged-offset], rounds: [crash]}")
+    done = ordeal(tmp_path, "run", *faulty.split(), "--plan", str(tmp_path / "plan.yaml"), "--fail-fast", "--out", str(failed))
+    assert done.returncode == 1, told(done)
+    case = drafts.write(Result(next(iter(symptoms.of(failed))), failed), tmp_path / "finding").parent if is_finding else failed
+    done = ordeal(tmp_path, "compare", faulty, "default", "--case", str(case), "--trials", "1")
+    (line,) = (line for line in done.stdout.splitlines() if line.startswith("  pair "))
+    assert done.returncode == 0 and "A FAIL committed-offset-regression · B PASS" in line, told(done)
+    assert "brokers up" not in done.stdout
 
 
 @pytest.mark.long

@@ -209,7 +209,7 @@ def test_a_trial_is_shrunk_to_its_harmful_fault(tmp_path):
 @pytest.mark.long
 def test_a_comparison_finds_a_planted_bug(tmp_path):
     sides = ("default", "--mutate fetch.lso_inclusive")
-    assert '"result": "worse"' in run(tmp_path, 1, "compare", *sides, "--scenario", "fetch.lso_inclusive", "--json")
+    assert '"result": "worse"' in run(tmp_path, 1, "compare", *sides, "--scenario", "fetch.lso_inclusive", "--testbed=loopback", "--json")
 
 
 @pytest.mark.long

@@ -1,0 +1,95 @@
+"""Compares two builds or mutations of Ordeal's broker by simulations, which take a fraction of a second each."""
+
+import dataclasses
+import functools
+import shlex
+import time
+from pathlib import Path
+
+from ordeal import paths, targets
+from ordeal.campaign.documents import Row
+from ordeal.campaign.jobs import Job, Site
+from ordeal.campaign.runner import Runner
+from ordeal.compare.comparison import Comparison, Outcome
+from ordeal.errors import PASS, USAGE, VIOLATION, OrdealError
+from ordeal.simulation.jobs import Source
+
+PROGRAM = "ordeal-sim"
+LIMIT_S = 30
+PAIRS_MAX = 24
+
+
+@dataclasses.dataclass(frozen=True)
+class Simulations:
+    """The simulations of one side."""
+
+    title: str
+    label: str
+    source: Source
+
+    @property
+    def command(self) -> str:
+        return shlex.join([*(self.source.command or [paths.COMMAND, "sim"]), *self.source.options])
+
+    def job(self, seed: int) -> Job:
+        key = f"sim-{self.label}-{seed}"
+        return Job(key, seed, functools.partial(_simulate, dataclasses.replace(self.source, seed=seed), key))
+
+
+def source_of(options: list[str]) -> Source | None:
+    """Returns None if the options of `ordeal run` have one that a simulation would not honor, or name a build without its simulator."""
+    words = [part for word in options for part in (word.split("=", 1) if word.startswith("--") else [word])]
+    passed, command = list[str](), list[str]()
+    for option, value in zip(words[::2], [*words[1::2], ""], strict=False):
+        if option in ("--mutate", "--scenario"):
+            passed += [option, value]
+        elif option == "--broker-binary" and (simulator := _simulator_beside(Path(value))):
+            command = [str(simulator)]
+        elif (option, value) != ("--target", targets.DEFAULT):
+            return None
+    return Source(passed if "--scenario" in passed else [*passed, "--small"], command=command).with_files()
+
+
+def _simulator_beside(broker: Path) -> Path | None:
+    """An older simulator may lack the change that is tested."""
+    simulator = broker.with_name(PROGRAM)
+    is_of_build = broker.name == "ordeal-broker" and simulator.is_file() and simulator.stat().st_mtime >= broker.stat().st_mtime
+    return simulator if is_of_build else None
+
+
+def compare(a: Simulations, b: Simulations, seeds: range, runner: Runner, resolution: float) -> Comparison:
+    comparison, deadline = Comparison(resolution, unit="simulation"), time.monotonic() + LIMIT_S
+    for seed in seeds[:PAIRS_MAX]:
+        jobs = [side.job(seed) for side in (a, b)]
+        rows = {row["job"]: row for row in runner.run(jobs, timed=False)}
+        of_a, of_b = (rows[job.key] for job in jobs)
+        if USAGE in (of_a["exit"], of_b["exit"]):
+            break
+        names = frozenset(of_a["violated"] + of_b["violated"])
+        comparison.pairs.append((_outcome(of_a, names), _outcome(of_b, names)))
+        if is_decided(comparison) or time.monotonic() > min(deadline, runner.deadline):
+            break
+    return comparison
+
+
+def is_decided(comparison: Comparison) -> bool:
+    """Equal results decide nothing, because the simulator replaces part of the broker.
+
+    Only the test of any violation counts. Those of single properties are corrected only for the properties that were violated.
+    """
+    return comparison.findings()[0].clear
+
+
+def _simulate(source: Source, key: str, site: Site) -> Row:
+    try:
+        row = source.simulate(dataclasses.replace(site, out=site.out / key))
+    except OrdealError as error:  # for example, the scenario is only for real processes
+        return {"exit": error.code, "sentence": error.message, "violated": [], "folder": ""}
+    violated = {one.get("property") or one["invariant"] for one in row["violations"]} if row["exit"] == VIOLATION else set()
+    return {"exit": row["exit"], "sentence": row["sentence"], "violated": sorted(violated), "folder": row.get("folder", "")}
+
+
+def _outcome(row: Row, checked: frozenset[str]) -> Outcome:
+    undecided = row["exit"] != PASS and not row["violated"]
+    excluded = row["sentence"] if undecided else ""
+    return Outcome(row["seed"], frozenset(row["violated"]), checked, excluded, undecided, directory=row["folder"])

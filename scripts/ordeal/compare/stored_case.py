@@ -1,0 +1,67 @@
+"""Turns a failed trial or a hunt's finding into the options that both sides of a comparison share."""
+
+import re
+import shlex
+from dataclasses import dataclass
+from pathlib import Path
+
+from ordeal import confinement, layout, paths, runs
+from ordeal.arguments import without
+from ordeal.campaign import documents
+from ordeal.errors import usage
+from ordeal.hunt import case, drafts, reductions, symptoms
+from ordeal.situations.composed import IDLE
+from ordeal.situations.journal import read_events
+
+# The options of one group choose one thing together, so naming one of them replaces all.
+GROUPS = ({"--target", "--kafka-version", "--kafka-home", "--broker-binary", "--mutate"}, {"--client", "--client-version", "--librdkafka"})
+
+
+@dataclass(frozen=True)
+class StoredCase:
+    finding: str
+    properties: list[str]  # the one that the finding violates, unless it has none, like a crash
+    options: list[str]
+
+    def options_beside(self, own: list[str]) -> list[str]:
+        """Returns the case's options without those that the comparison's own replace. Those of either side count for both."""
+        given = {name for name, _ in _grouped(own)}
+        replaced = given.union(*(group for group in GROUPS if group & given))
+        return [word for name, words in _grouped(self.options) if name not in replaced for word in words]
+
+
+def read(name: str, testbed: str | None) -> StoredCase:
+    run, finding = _locate(name)
+    if not (run / "trial.json").is_file():
+        raise usage(
+            f"--case {name}: this is neither a trial nor a finding", "name the directory of a failed trial, or findings/NAME of a hunt"
+        )
+    if not (found := symptoms.of(run)):
+        raise usage(f"--case {name}: this trial has no violation", "name a trial that failed")
+    finding = finding if finding in found else min(found, key=lambda one: bool(found[one]["defect"]))
+    whole = case.of_trial(run, bool(found[finding]["situation"]), testbed)
+    with_faults = (one for one in reductions.guesses(whole, found[finding], read_events(run)) if one.get("rounds") != [IDLE])
+    (directory := paths.runs_dir() / "compare-cases").mkdir(parents=True, exist_ok=True)
+    spec = next(with_faults, whole).spec(directory, 1)
+    confinement.check_broker_settings(layout.node_properties(spec, 1, Path()), paths.shown(run / "trial.json"))
+    checked = {row["name"] for row in documents.document(run / "verdict.json", properties=list)["properties"]}
+    return StoredCase(finding, sorted({found[finding]["property"]} & checked), without(shlex.split(spec.command)[2:], "--seed"))
+
+
+def _locate(name: str) -> tuple[Path, str]:
+    """Returns the trial, and the name of the finding if the directory is that of one."""
+    if not (file := Path(name, drafts.INDEX)).is_file():
+        return runs.find(name), ""
+    finding = documents.document(file, name=str, report=str)
+    return runs.find(str((file.parent / finding["report"]).parent)), finding["name"]
+
+
+def _grouped(words: list[str]) -> list[tuple[str, list[str]]]:
+    """Returns each option with its values. Each key of `--set` counts as an option."""
+    options: list[list[str]] = []
+    for word in words:
+        if word.startswith("--") or not options:
+            options.append([])
+        options[-1].append(word)
+    parts = (re.split("[= ]", " ".join(option)) for option in options)
+    return [(" ".join(part[:2]) if part[0] == "--set" else part[0], option) for part, option in zip(parts, options, strict=True)]
