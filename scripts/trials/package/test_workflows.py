@@ -46,7 +46,7 @@ def test_the_github_workflow_shows_why_an_application_fails(system):
     system.add_service("--commit-first")
     system.run_unprivileged("touch path")
     for step in job["steps"]:
-        path = ":".join([*added.read_text().split(), "/usr/bin"])
+        path = ":".join([*added.read_text().split(), "/usr/bin:/usr/sbin"])
         system.run_unprivileged(step.get("run", ""), int(step.get("name") == "Trial"), PATH=path, **RUNNER, **variables)
         assert all((system.root / "job" / name).exists() for name in step.get("with", {}).get("path", "").split())
     assert_shows_the_cause((system.root / "job" / "summary").read_text())
