@@ -25,7 +25,7 @@ def write_all(directory: Path, document: Document) -> None:
     (directory / "compare.json").write_text(json.dumps(document, indent=2) + "\n")
     (directory / "junit.xml").write_text(_junit(document), encoding="utf-8")
     (directory / "summary.md").write_text(_markdown(document), encoding="utf-8")
-    reports = (Path(pair[label]["run"], "report.html") for pair in document["pairs"] for label in "AB")
+    reports = (Path(pair[label]["run"], "report.html") for pair in document["pairs"] for label in "AB" if pair[label]["run"])
     write(
         directory / "compare.html",
         "compare.html.j2",

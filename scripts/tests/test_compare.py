@@ -1,6 +1,7 @@
 """The statistics, exit codes and reports of comparisons, on generated outcomes."""
 
 import functools
+import io
 import math
 import os
 import random
@@ -16,6 +17,7 @@ from ordeal.compare.stored_case import StoredCase
 from ordeal.errors import OrdealError
 from ordeal.reports import compare as reports
 from ordeal.targets.kafka import kafka_files, kafka_releases
+from ordeal.terminal import Terminal
 
 PROPERTIES = frozenset({"lost-write", "duplicate"})
 
@@ -258,3 +260,10 @@ def test_a_build_is_simulated_only_by_a_simulator_that_is_no_older(tmp_path):
     assert simulated.source_of(["--broker-binary", str(broker)]).command == [str(simulator)]
     os.utime(simulator, (0, 0))
     assert not simulated.source_of(["--broker-binary", str(broker)])
+
+
+def test_only_the_warnings_of_trials_are_shown_and_each_once():
+    shown = progress.LiveOnly(Terminal(stream := io.StringIO()))
+    shown.phase("start", "3/3 brokers up")
+    shown.lines(["warning: the variable BROKERS has the address kafka:9092"] * 2)
+    assert stream.getvalue() == "warning: the variable BROKERS has the address kafka:9092\n"

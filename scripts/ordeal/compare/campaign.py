@@ -15,7 +15,7 @@ from ordeal.campaign import ledger, runner
 from ordeal.campaign.jobs import Job
 from ordeal.cli import Parser
 from ordeal.compare import document, progress, sides, simulated, stored_case
-from ordeal.compare.comparison import UNTESTABLE, Comparison
+from ordeal.compare.comparison import UNTESTABLE, Comparison, Outcome
 from ordeal.compare.series import Series
 from ordeal.config.spec import Spec
 from ordeal.errors import HARNESS, INTERRUPTED, VIOLATION, OrdealError, usage
@@ -67,7 +67,8 @@ class Campaign:
         self._arguments, self._terminal, self._parser = arguments, terminal, Parser(name, "", "")
         options.add_run_options(self._parser)
         build.ensure(terminal)
-        self._properties, self._notes_of_simulations = arguments.property, list[str]()
+        self._properties = arguments.property
+        self._failed_simulation: Outcome | None = None  # of B, if trials had to follow
         self._shared = list(self._common_options())
         if arguments.case:
             self._add_case(every)
@@ -153,7 +154,7 @@ class Campaign:
             return found | {"notes": [*found["notes"], "Simulations decided this. For trials on real processes, name a --testbed."]}
         if comparison.pairs:
             self._terminal.phase("simulate", f"{count(len(comparison.pairs), 'pair')} showed no clear difference, so trials follow")
-        self._notes_of_simulations = [f"B failed a simulation: {one.directory}" for _, one in comparison.pairs if one.violated][:1]
+        self._failed_simulation = next((one for _, one in comparison.pairs if one.violated), None)
         return None
 
     def compare(self, a: Series, b: Series) -> Comparison:
@@ -175,8 +176,9 @@ class Campaign:
 
     def describe(self, comparison: Comparison, a: document.Side, b: document.Side) -> dict[str, Any]:
         found = document.describe(comparison, a, b) | self._facts
-        if self._notes_of_simulations:
-            found |= {"exit": VIOLATION, "notes": [*self._notes_of_simulations, *found["notes"]]}
+        if failed := self._failed_simulation:
+            found["exit"], found["conclusion"] = VIOLATION, f"B failed a simulation. In the trials: {found['conclusion']}"
+            found["notes"].insert(0, f"The simulation that B failed is in {failed.directory}.")
         return found
 
     @cached_property

@@ -7,13 +7,17 @@ from ordeal.terminal import Terminal, count, seconds
 
 
 class LiveOnly(Terminal):
-    """Shows the progress of a trial on a terminal, and none of its lines. Its report has them."""
+    """Shows the progress of a trial on a terminal, and of its lines only each warning, once. Its report has the rest."""
 
     def __init__(self, terminal: Terminal):
         super().__init__(terminal.stream)
+        self._warnings: set[str] = set()
 
     def line(self, text: str = "") -> None:
         self.clear()
+        if "warning:" in text and text not in self._warnings:
+            self._warnings.add(text)
+            super().line(text)
 
 
 class Pairs:

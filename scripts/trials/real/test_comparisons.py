@@ -81,3 +81,14 @@ def test_a_scenario_that_never_reaches_its_situation_counts_for_neither_side(tmp
 def test_bisect_finds_the_first_fixed_build(tmp_path):
     found = run(tmp_path, "bisect", FAULTY, "default", "ordeal", "--scenario", BUG)
     assert (found["first"], found["result"], found["exit"]) == (["default"], "better", 0), found
+
+
+@pytest.mark.long
+def test_a_failed_simulation_of_b_counts_even_if_its_trials_pass(tmp_path):
+    """B's simulator has a bug that its broker lacks, and one pair cannot decide."""
+    for name, options in (("ordeal-broker", ""), ("ordeal-sim", FAULTY)):
+        (tmp_path / name).write_text(f'#!/bin/sh\nexec {paths.binary(name)} "$@" {options}\n')
+        (tmp_path / name).chmod(0o755)
+    found = run(tmp_path, "compare", "default", str(tmp_path / "ordeal-broker"), "--scenario", BUG, "--trials", "1")
+    assert (found["exit"], found["unit"], found["sides"]["B"]["failed"]) == (1, "trial", 0), found
+    assert found["conclusion"].startswith("B failed a simulation.")
