@@ -188,7 +188,7 @@ json examine_here() {
   Examination examination;
   const auto rootless = become_root();
   examination.record(rootless && !*rootless ? "root" : "user namespaces", rootless,
-                     "trials on real processes need root");
+                     "trials in namespaces need root");
   examination.record("pidfd", check_supervision(), "processes cannot be supervised safely");
   if (rootless) examine_network(examination);
   examination.record("docker", try_docker(), "targets cannot run in containers", false);
