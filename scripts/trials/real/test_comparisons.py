@@ -92,3 +92,10 @@ def test_a_failed_simulation_of_b_counts_even_if_its_trials_pass(tmp_path):
     found = run(tmp_path, "compare", "default", str(tmp_path / "ordeal-broker"), "--scenario", BUG, "--trials", "1")
     assert (found["exit"], found["unit"], found["sides"]["B"]["failed"]) == (1, "trial", 0), found
     assert found["conclusion"].startswith("B failed a simulation.")
+
+
+@pytest.mark.long
+def test_the_scenario_of_kip_101_fails_every_trial_of_its_faulty_build(tmp_path):
+    bug = "repl.truncate_to_hw"
+    found = run(tmp_path, "compare", f"--mutate {bug}", "default", "--scenario", bug, "--testbed", "namespaces")
+    assert (found["result"], found["exit"], found["sides"]["A"]["failed"]) == ("better", 0, found["counted"]), found
