@@ -183,7 +183,8 @@ def test_an_assertion_names_the_first_wrong_state_of_a_known_bug(bug, invariant)
 
 def test_a_finding_from_the_history_names_the_first_wrong_state_and_only_earlier_faults(tmp_path):
     bug = "repl.truncate_to_hw"
-    row = simulator.world(["--scenario", bug, "--mutate", bug, "--out", str(tmp_path)])
+    scenario = Path(__file__).parents[1] / "released-7ce1db7" / f"{bug}.yaml"  # its last kill follows the first wrong state
+    row = simulator.world(["--scenario", str(scenario), "--mutate", bug, "--out", str(tmp_path)])
     first = row["violations"][0]
     violations = json.loads(Path(row["folder"], "verdict.json").read_text())["violations"]
     lost = next(one for one in violations if one["property"] == "lost-write")
