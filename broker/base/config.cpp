@@ -110,7 +110,10 @@ Status fill_places(BrokerConfig& config, const Values& values) {
                     config.voters.size(), kVotersMax));
   }
   const std::vector<std::string> roles = split(values.text("process.roles"), ',');
-  if (roles.size() != 2 || roles[0] == roles[1]) return wrong("process.roles must include both broker and controller");
+  if (roles.empty() || roles.size() > 2 || (roles.size() == 2 && roles[0] == roles[1]))
+    return wrong("process.roles must be broker, controller or both");
+  if (roles == std::vector<std::string>{"broker"} && config.voters.contains(config.node_id))
+    return wrong("process.roles must include controller, because this node is in controller.quorum.voters");
   const std::string dirs = values.text("log.dirs").empty() ? values.text("log.dir") : values.text("log.dirs");
   const std::vector<std::string> parts = split(dirs, ',');
   if (parts.size() != 1) return wrong(fmt::format("log.dirs={}: exactly one directory must be given", dirs));

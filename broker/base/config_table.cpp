@@ -42,7 +42,7 @@ constexpr auto make_broker_keys() {
       text("cluster.id", std::nullopt, "The id of the cluster. Data and messages from another cluster are rejected."),
       text("broker.rack", std::nullopt, "The rack of this broker. Replicas are spread across racks."),
       list("process.roles", "broker,controller",
-           "The roles of this node. Every node is both a broker and a controller.", "broker|controller"),
+           "The roles of this node. A node that is only a controller has no replicas and serves no clients.", "broker|controller"),
       list("listeners", std::nullopt, "The listeners, each as NAME://host:port."),
       list("advertised.listeners", std::nullopt,
            "The addresses advertised to clients and brokers. Defaults to `listeners`."),

@@ -66,7 +66,7 @@ env::Task<Status> Node::Impl::start() {
   connect_to_voters(raft_->voters());
   gate_.spawn(raft_loop(), "meta.raft");
   gate_.spawn(life_loop(), "meta.life");
-  gate_.spawn(lifecycle_loop(), "meta.lifecycle");
+  if (config_.is_broker) gate_.spawn(lifecycle_loop(), "meta.lifecycle");
   co_return Status{};
 }
 

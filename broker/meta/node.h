@@ -34,6 +34,7 @@ struct NodeConfig : ControllerSettings {
   Endpoint controller_endpoint;              // where this node listens, if `voters` does not say
   std::vector<ListenerEndpoint> advertised;  // what clients and brokers are told: CLIENT, REPLICATION, CONTROLLER
   std::string rack;                          // broker.rack
+  bool is_broker = true;                     // a dedicated controller does not register, so it gets no replicas
   Uuid incarnation;                          // fresh at every start of the process
   // How this node stopped last, and what its log promises (BrokerRegistrationRequest says more).
   BrokerEpoch previous_broker_epoch = -1;  // of the clean-shutdown marker

@@ -32,6 +32,11 @@ Error with_remedy(Error error, const std::string& folder) {
   return error;
 }
 
+bool is_dedicated_controller(const BrokerConfig& config) {
+  const auto roles = config.given.find("process.roles");
+  return roles != config.given.end() && !roles->second.contains("broker");
+}
+
 log::LogConfig log_config(const BrokerConfig& broker) {
   const TopicConfig& topic = broker.topic_defaults;
   log::LogConfig config;
@@ -97,6 +102,7 @@ meta::NodeConfig Broker::node_config() {
   }
   std::ranges::sort(node.advertised);
   node.rack = config_.rack;
+  node.is_broker = !is_dedicated_controller(config_);
   node.incarnation = draw_uuid(env_.random);
   node.election_timeout = config_.election_timeout;
   node.quorum_timeout = config_.quorum_fetch_timeout;
@@ -229,6 +235,7 @@ env::Task<Status> Broker::bring_up() {
   apply_dynamic_settings();  // other nodes may accept only a changed certificate
   if (ListenerSecurity::needed(config_)) gate_.spawn(security_->keep_current(&gate_), "broker.credentials");
   if (metrics_endpoint_) ORDEAL_CO_TRY(metrics_endpoint_->listen(*config_.metrics_listener));
+  if (is_dedicated_controller(config_)) co_return Status{};
   Status logs_up = co_await replicas_->open();
   if (!logs_up) co_return logs_up;
   logs_open_ = true;
@@ -304,7 +311,7 @@ env::Task<> Broker::stop() {
     co_return;
   }
   env_.trace.info("broker.stopping", {});
-  const bool controlled = serving_ && config_.controlled_shutdown;
+  const bool controlled = serving_ && config_.controlled_shutdown && !is_dedicated_controller(config_);
   stopping_ = true;
   serving_ = false;
   while (starting_) {

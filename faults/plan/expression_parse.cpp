@@ -363,6 +363,7 @@ const std::vector<Function>& functions() {
       {"acked", {}},
       {"sent", {}},
       {"unacked", {}},
+      {"consumed", {}},
       {"ran", {}, {}, Depth::simulation},
       {"held", {word}},
       {"owns", {node, partition}, no},

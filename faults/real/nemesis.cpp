@@ -115,6 +115,13 @@ void Nemesis::execute(const std::string& name, const json& command, const json& 
   const auto reply = [&](const Status& done) {
     done ? journal_.reply(re, json::object()) : journal_.refuse(re, done.error().text);
   };
+  if (name == "trial.next") {
+    if (script_ || !plan_over_ || !injector_.active().empty()) return journal_.refuse(re, "faults are still scheduled");
+    world_.view.partitions.clear();  // a topic that is created again starts at epoch 0
+    const Status opened = journal_.open_file(command.at("faults"));
+    if (opened) journal_.event("env", environment());
+    return reply(opened);
+  }
   if (name == "unmount") return reply(world_.equipment.release_volumes());
   if (name == "proxy.attach") {
     if (world_.messages() == nullptr) return journal_.refuse(re, "the message proxy was not set up");

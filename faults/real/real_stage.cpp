@@ -123,11 +123,28 @@ Status RealStage::start(NodeId node) {
   return world_.start_serving(*process);  // it had exited by itself
 }
 
+// The controller gets administrative requests directly, as ZooKeeper clusters require. A dedicated controller gets them
+// through a running broker whose link to it has no fault.
+std::int64_t RealStage::forwarding_broker() const {
+  const std::string& controller = world_.view.controller;
+  if (!world_.view.metadata.contains(controller)) return std::get<std::int64_t>(ask("controller", {})->is);
+  const plan::Value brokers = ask("nodes", {}).value();
+  for (const std::int64_t broker : std::get<plan::Nodes>(brokers.is)) {
+    const plan::Cut link{plan::node_name(static_cast<NodeId>(broker)), controller};
+    const auto affects = [&](const std::string& id) {
+      return std::ranges::count(injector_.find(id)->resolution.cuts, link) > 0;
+    };
+    const bool serves = std::get<bool>(ask("serving", std::array{plan::Value::number(broker)})->is);
+    if (serves && std::ranges::none_of(injector_.active(), affects)) return broker;
+  }
+  return plan::kNobody;
+}
+
 Status RealStage::order(const nlohmann::json& order) {
   const std::string own = fmt::format("c{}", 1 + order.value("number", 0));
   const std::string host = wiring_.orders.contains(own) ? own : "c1";
   nlohmann::json line = order;
-  line.emplace("via", std::get<std::int64_t>(ask("controller", {})->is));
+  line.emplace("via", forwarding_broker());
   const auto number = world_.equipment.send_order(wiring_.orders[host], line);
   if (!number) return fail(number.error());
   const auto reached = [&](const char* key) { return state_view_.reported(host, "orders").value(key, 0) >= *number; };

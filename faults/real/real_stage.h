@@ -49,6 +49,7 @@ class RealStage final : private scenario::Stage {
   [[nodiscard]] Result<plan::Value> count(
       const std::string& kind, const std::vector<std::pair<std::string, plan::Value>>& fields) const override;
   void read_states();
+  [[nodiscard]] std::int64_t forwarding_broker() const;
   [[nodiscard]] Status outcome_of(const std::string& id) const;
 
   Loop& loop_;

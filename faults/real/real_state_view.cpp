@@ -36,12 +36,21 @@ const nlohmann::json& RealStateView::reported(const std::string& host, const std
 }
 
 // Returns the report of the broker with the newest metadata. If brokers do not report a metadata offset, the highest
-// leader epoch wins, then the controller, then the partition's leader. ZooKeeper, if there is one, is always right.
+// leader epoch wins, then the controller, then the partition's leader. For the list of brokers, all partitions count.
+// ZooKeeper, if there is one, is always right.
 const nlohmann::json& RealStateView::newest(const std::string& key) const {
   const auto rank = [&](const std::string& host) {
     const nlohmann::json& row = reported(host, key);
-    return std::tuple(reported(host, "node").value("image", std::int64_t{-1}), !row.empty(), row.value("epoch", -1),
-                      host == view_.controller, row.value("leads", false));
+    std::int64_t epochs = 0, led = 0;
+    if (!row.empty()) {
+      for (const auto& [name, other] : hosts_.at(host).state) {
+        if (name != key && key != "node") continue;
+        epochs += other.value("epoch", -1);
+        led += other.value("leads", false) ? 1 : 0;
+      }
+    }
+    return std::tuple(reported(host, "node").value("image", std::int64_t{-1}), !row.empty(), epochs,
+                      host == view_.controller, led);
   };
   if (view_.zookeeper) return reported("zookeeper", key);
   return reported(*std::ranges::max_element(view_.nodes, {}, rank), key);

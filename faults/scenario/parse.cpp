@@ -428,7 +428,8 @@ Scope scope_of(const Script& script, int nodes) {
     if (step.verb == "let")
       for (const auto& [name, text] : given.items()) scope.names.insert(name);
     if (step.verb == "each") scope.names.insert(given["as"].get<std::string>());
-    if (step.verb == "hold") scope.holds.insert(given["as"].get<std::string>());
+    if ((step.verb == "hold" || step.verb == "delay") && given.contains("as"))
+      scope.holds.insert(given["as"].get<std::string>());
     if (step.arguments.contains("as")) scope.holds.insert(step.arguments["as"].get<std::string>());
   });
   return scope;

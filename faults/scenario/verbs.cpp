@@ -92,7 +92,7 @@ const std::vector<VerbSpec>& verbs() {
        {},
        {}},
       {"heal_all", Kind::truth, {}, {}, {}},
-      {"delay", Kind::mapping, message_fields({Field{"by", Kind::duration, true, {}}}), {}, {}},
+      {"delay", Kind::mapping, message_fields({Field{"by", Kind::duration, true, {}}, Field{"as", Kind::new_hold, false, {}}}), {}, {}},
       {"drop", Kind::mapping, message_fields(), {}, {}},
       {"duplicate", Kind::mapping, message_fields(), {}, {}},
       {"hold", Kind::mapping, message_fields({Field{"as", Kind::new_hold, true, {}}}), {}, {}},

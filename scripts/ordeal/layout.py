@@ -5,6 +5,7 @@ namespaces, so any number of trials share these addresses. A trial on loopback h
 """
 
 import json
+from collections.abc import Sequence
 from pathlib import Path
 
 from ordeal.config import addresses, clients, workloads
@@ -31,8 +32,14 @@ def bootstrap(spec: Spec) -> str:
     return ",".join(spec.addresses.advertised(n, CLIENT) for n in range(1, spec.nodes + 1))
 
 
-def node_properties(spec: Spec, node: int, folder: Path) -> dict:
-    voters = ",".join(f"{n}@{spec.addresses.advertised(n, CONTROLLER)}" for n in range(1, min(spec.nodes, VOTERS_MAX) + 1))
+def voters_of(spec: Spec, dedicated: Sequence[int] = ()) -> list[str]:
+    """`dedicated` are the nodes that are only controllers."""
+    voters = dedicated or range(1, min(spec.nodes, VOTERS_MAX) + 1)
+    return [f"{node}@{spec.addresses.advertised(node, CONTROLLER)}" for node in voters]
+
+
+def node_properties(spec: Spec, node: int, folder: Path, dedicated: Sequence[int] = ()) -> dict:
+    voters = ",".join(voters_of(spec, dedicated))
     properties = {
         "node.id": node, "cluster.id": spec.name, "broker.rack": f"r{node}",
         **spec.addresses.listeners(node, LISTENERS),
@@ -41,16 +48,18 @@ def node_properties(spec: Spec, node: int, folder: Path) -> dict:
         "log.flush.interval.messages": "1" if spec.durability == "fsync" else PAGE_CACHE,
         "ordeal.trace.file": folder / "trace.jsonl",
     }
+    if dedicated:
+        properties["process.roles"] = "controller" if node in dedicated else "broker"
     if spec.broker_mutations:
         properties["ordeal.mutations"] = ",".join(spec.broker_mutations)
     return {k: str(v) for k, v in properties.items()} | spec.settings
 
 
-def write_node(spec: Spec, node: int, run: Path, security: dict | None = None) -> Path:
+def write_node(spec: Spec, node: int, run: Path, security: dict | None = None, dedicated: Sequence[int] = ()) -> Path:
     folder = run / "nodes" / str(node)
     (folder / "data").mkdir(parents=True)
     path = folder / "server.properties"
-    rows = [f"{key}={value}" for key, value in ((security or {}) | node_properties(spec, node, folder.resolve())).items()]
+    rows = [f"{key}={value}" for key, value in ((security or {}) | node_properties(spec, node, folder.resolve(), dedicated)).items()]
     path.write_text("\n".join(rows) + "\n")
     return path
 

@@ -108,6 +108,7 @@ std::optional<Value> SimStateView::of_cluster(std::string_view function) const {
   if (function == "whole") return Value::truth(cluster.why_not_whole().empty());
   if (function == "acked") return Value::number(static_cast<std::int64_t>(progress.ok));
   if (function == "sent") return Value::number(static_cast<std::int64_t>(progress.invoked));
+  if (function == "consumed") return Value::number(static_cast<std::int64_t>(progress.reads));
   if (function == "unacked") {
     const std::uint64_t ended = progress.ok + progress.fail + progress.info;
     return Value::number(static_cast<std::int64_t>(progress.invoked - ended));

@@ -17,7 +17,10 @@ bool fits(const MessageRule& rule, const sim::MessageId& message, const std::str
   if (!rule.from.empty() && rule.from != from) return false;
   if (!rule.to.empty() && rule.to != to) return false;
   if (rule.api == message.name && message.name != message.api) return true;  // says by itself which way it goes
-  return rule.reply == message.reply && (rule.api.empty() || rule.api == message.api);
+  // So that one script runs on both brokers, these control messages of Ordeal's also have Kafka's names.
+  const bool by_kafka_name = (rule.api == "AlterPartition" && message.api == "alter_partition") ||
+                             (rule.api == "BrokerHeartbeat" && message.api == "broker_heartbeat");
+  return rule.reply == message.reply && (rule.api.empty() || rule.api == message.api || by_kafka_name);
 }
 
 }  // namespace

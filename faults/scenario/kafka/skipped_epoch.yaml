@@ -1,33 +1,50 @@
 # A broker that applies two elections together succeeds itself as the leader, and retains its followers' positions although they
-# have truncated in between. It needs a dedicated controller (--metadata-nodes 1), so that the metadata crosses the network.
+# have truncated in between.
 name: kafka.skipped_epoch
 title: leadership moves away and back while the leader's metadata is late
 property: lost-write
 cluster:
   nodes: 3
-  set: {replica.lag.time.max.ms: 30000, replica.high.watermark.checkpoint.interval.ms: 5000}  # Kafka's defaults
-workload: {rate: 10, request_timeout_ms: 30000, topics: [{name: t, partitions: 1, replication: 3}]}
+  set:
+    process.roles: broker
+    broker.session.timeout.ms: 3000
+    broker.heartbeat.interval.ms: 500
+    auto.leader.rebalance.enable: false
+    replica.lag.time.max.ms: 60000
+    ordeal.broker.suspicion.timeout.ms: 0
+workload:
+  idempotence: false
+  request_timeout_ms: 30000
+  topics: [{name: t, partitions: 1, replication: 3, configs: {min.insync.replicas: "2"}}]
 script:
   - clients: off
-  - let: {first: leader(t/0), short: "followers(t/0)[0]", truncated: "followers(t/0)[1]"}
+  - let: {first: "replicas(t/0)[0]", short: "replicas(t/0)[1]", truncated: "replicas(t/0)[2]"}
   - send: {topic: t, count: 3}
-  - {net.message: {from: first, to: short}, params: {action: hold, api: Fetch, reply: true, count: 1000}, as: tail}
-  - {net.message: {from: first, to: controller()}, params: {action: hold, api: Fetch, count: 1000}, as: metadata}
-  - {wait: "held(tail) > 0 and held(metadata) > 0", message: the leader's metadata and one follower are delayed}
-  - send: {topic: t, within: 25s, wait: false}
-  - {wait: "end(truncated, t/0) > end(short, t/0)", message: the other follower has an uncommitted record}
-  - partition.move: {partition: t/0, to: "{first, short, truncated}", first: short}
-  - partition.elect: {partition: t/0}
-  - {wait: "leads(short, t/0) and end(truncated, t/0) == end(short, t/0)", message: it has truncated that record}
-  - {net.message: {from: truncated, to: first}, params: {action: hold, api: Fetch, count: 1000}}
-  - partition.move: {partition: t/0, to: "{first, short, truncated}", first: first}
-  - partition.elect: {partition: t/0}
-  - {wait: "follows(short, t/0) == first", message: the first leader is elected again}
+  - {wait: "acked() == 3 and leads(first, t/0)", message: the preferred replica has acknowledged three records}
+  - hold: {as: tail, api: Fetch, reply: true, from: first, to: short, count: 1000}
+  - hold: {as: metadata, api: Fetch, from: first, to: controller(), count: 1000}  # a KRaft broker fetches its metadata
+  - {net.message: {from: controller(), to: first}, params: {action: hold, count: 100000}, as: updates}  # Ordeal's broker is sent it
+  - {wait: "held(metadata) + held(updates) > 0", message: its metadata is delayed}
+  - send: {topic: t, within: 30s, wait: false}
+  - {wait: "end(truncated, t/0) == 4 and end(short, t/0) == 3", message: one follower has an uncommitted record}
+  - delay: {as: position, api: Fetch, from: truncated, to: first, by: 1ms, count: 1000}
+  - {wait: "held(position) > 0", message: it has reported its position to the leader}
+  - release: position
+  - move: {partition: t/0, to: "{first, short, truncated}", first: short}
+  - elect: {partition: t/0}
+  - {wait: "leads(short, t/0) and end(truncated, t/0) == 3", message: it has truncated that record}
+  - hold: {as: stalled, api: Fetch, from: truncated, to: first, count: 1000}
+  - move: {partition: t/0, to: "{first, short, truncated}", first: first}
+  - elect: {partition: t/0}
+  - {wait: "follows(short, t/0) == first and end(first, t/0) == 4", message: the first leader is elected again}
   - release: metadata
+  - release: updates
   - release: tail
-  - {wait: "end(short, t/0) > end(truncated, t/0)", message: one follower has copied the record}
+  - {wait: "end(short, t/0) == 4 and end(truncated, t/0) == 3", message: one follower has copied the record}
   - run: 1s
-  - partition.move: {partition: t/0, to: "{first, short, truncated}", first: truncated}
-  - partition.elect: {partition: t/0}
+  - {wait: "hw(first, t/0) < 4 or unacked() == 0", message: the write has ended if the record is committed}
+  - move: {partition: t/0, to: "{first, short, truncated}", first: truncated}
+  - elect: {partition: t/0}
   - {wait: "leads(truncated, t/0)", message: the in-sync replica without the record leads}
+  - heal_all: true
   - send: {topic: t, count: 3}

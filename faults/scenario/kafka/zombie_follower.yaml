@@ -1,36 +1,48 @@
 # KAFKA-6880, KIP-320: fetches carry no leader epoch. KAFKA-9338: fetches within a session are not checked against it.
 name: kafka.zombie_follower
 title: a follower that has missed two elections keeps fetching
+property: lost-write
 cluster:
   nodes: 3
   set:
-    zookeeper.session.timeout.ms: 3000
+    process.roles: broker
+    broker.session.timeout.ms: 3000
+    broker.heartbeat.interval.ms: 500
     auto.leader.rebalance.enable: false
     replica.lag.time.max.ms: 60000
-workload: {rate: 20, idempotence: false, topics: [{name: t, partitions: 1, replication: 3}]}
+    ordeal.broker.suspicion.timeout.ms: 0
+workload:
+  idempotence: false
+  topics: [{name: t, partitions: 1, replication: 3, configs: {min.insync.replicas: "2"}}]
 script:
   - clients: off
   - let: {first: "replicas(t/0)[0]", second: "replicas(t/0)[1]", zombie: "replicas(t/0)[2]"}
   - send: {topic: t, count: 3}
+  - {wait: "acked() == 3 and leads(first, t/0)", message: the preferred replica has acknowledged three records}
   - hold: {as: short, api: Fetch, reply: true, from: first, to: second, count: 1000}
-  - send: {topic: t, within: 500ms}
-  - {wait: "end(zombie, t/0) > end(second, t/0) and end(zombie, t/0) == end(first, t/0)", message: one follower has an uncommitted record}
+  - send: {topic: t, within: 1s, wait: false}
+  - {wait: "end(zombie, t/0) == 4 and end(second, t/0) == 3", message: one replica lacks the uncommitted record}
+  - run: 1s  # the producer stops retrying
   - hold: {as: stale, api: Fetch, from: zombie, to: first, count: 1000}
-  - cut: {from: zombie, to: zookeeper}  # while it is registered, the controller would send it the next election
-  - {wait: "fenced(zombie)", message: the follower's session has expired}
+  - isolate: {node: zombie, listener: control}  # while it is registered, the controller would send it the next election
+  - {wait: "fenced(zombie) and held(stale) > 0", message: the follower's session has expired}
   - run: 1s  # a controller of 2.1.0 that loses its session while it handles that failure never registers again
-  - cut: {from: first, to: zookeeper}
+  - isolate: {node: first, listener: control}
   - {wait: "isr(t/0) == {second} and leads(second, t/0)", message: the second replica leads alone}
   - release: short
-  - heal: {from: first, to: zookeeper}
+  - rejoin: {node: first, listener: control}
   - {wait: "first in isr(t/0)", message: the first leader has truncated and rejoined}
   - repeat: {times: 4, do: [{send: {topic: t}}]}
-  - cut: {from: second, to: zookeeper}
+  - {wait: "acked() == 7 and end(first, t/0) == 7", message: other records are acknowledged at these offsets}
+  - isolate: {node: second, listener: control}
   - {wait: "leader(t/0) == first and leads(first, t/0)", message: the first replica leads again}
+  - {expect: "end(zombie, t/0) == 4", message: the follower still has its uncommitted record}
+  - delay: {as: response, api: Fetch, reply: true, from: first, to: zombie, by: 1ms, count: 1000}
+  - run: 500ms  # the leader applies the election after it reports it
   - release: stale
-  - run: 2s  # it fetches in its old epoch
-  - heal: {from: zombie, to: zookeeper}
+  - {wait: "held(response) > 0", message: the leader has handled a fetch of the old epoch}
+  - run: 500ms
+  - rejoin: {node: zombie, listener: control}
   - {wait: "not fenced(zombie) and zombie in isr(t/0)", message: the follower has rejoined}
-  - run: 1s
-  - cut: {from: first, to: zookeeper}
+  - isolate: {node: first, listener: control}
   - {wait: "leads(zombie, t/0)", message: the follower leads}

@@ -17,6 +17,8 @@ from ordeal.terminal import Terminal
 from ordeal.trial import verdict
 from ordeal.trial.trial import Trial
 
+MakeTrial = Callable[[Spec, Terminal], Trial]
+
 
 @dataclasses.dataclass(frozen=True)
 class Site:
@@ -39,9 +41,11 @@ class Job:
         return row | {"took_s": round(time.monotonic() - began, 2)} | found
 
 
-def trial_job(key: str, spec: Spec, measure: Callable[[Trial], Row] | None = None, is_listed: bool = False) -> Job:
+def trial_job(
+    key: str, spec: Spec, measure: Callable[[Trial], Row] | None = None, is_listed: bool = False, make: MakeTrial = Trial
+) -> Job:
     """The key names the run directory, unless the trial `is_listed` among the user's other runs. `measure` adds to the outcome."""
-    return Job(key, spec.seed, functools.partial(_run_trial, "" if is_listed else key, spec, measure))
+    return Job(key, spec.seed, functools.partial(_run_trial, "" if is_listed else key, spec, measure, make))
 
 
 def drop_history(trial: Trial) -> Row:
@@ -50,12 +54,12 @@ def drop_history(trial: Trial) -> Row:
     return {}
 
 
-def _run_trial(name: str, spec: Spec, measure: Callable[[Trial], Row] | None, site: Site) -> Row:
+def _run_trial(name: str, spec: Spec, measure: Callable[[Trial], Row] | None, make: MakeTrial, site: Site) -> Row:
     spec = dataclasses.replace(deepcopy(spec), out=str(runs.vacate(site.out / name, site.keep)) if name else None)
     row: Row = {"folder": spec.out}
 
     def run() -> None:
-        trial = Trial(spec, site.terminal)
+        trial = make(spec, site.terminal)
         live = trial.monitor.live
         try:
             row["exit"] = trial.run()

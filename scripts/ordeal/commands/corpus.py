@@ -14,7 +14,7 @@ from ordeal.errors import HARNESS, PASS, UNKNOWN, VIOLATION, meant, usage, worst
 from ordeal.terminal import count, seconds
 from ordeal.toolchain import build
 from ordeal.trial import verdict
-from ordeal.validation import corpus, corpus_real, kafka_corpus
+from ordeal.validation import corpus, corpus_real, kafka_corpus, regression
 
 COLOURS = {corpus.CAUGHT: "green", corpus.MISSED: "red"}
 RECORD = paths.ROOT / "docs" / "corpus.json"
@@ -24,12 +24,14 @@ KAFKA_TRIALS = 5
 def parser() -> Parser:
     p = Parser("corpus", "Test the checker against known bugs. Each bug is a mutation with a scenario in faults/scenario/corpus. The "
                         "scenario must pass without the mutation. With the mutation, the mutated code must run and the checker must "
-                        "report the expected property.",
+                        "report the expected property. With --against, test one build of a broker for the known bugs of leader epochs and replication instead.",
                "  ./ordeal corpus\n  ./ordeal corpus --bug A1\n  ./ordeal corpus --group F --search --cap 60s\n  ./ordeal corpus --real --bug B1\n"
-               "  ./ordeal corpus --kafka --bug KAFKA-7164")
+               "  ./ordeal corpus --kafka --bug KAFKA-7164\n  ./ordeal corpus --against 4.4.0\n  ./ordeal corpus --against ordeal --bug KIP-279")
+    p.add_argument("--against", metavar="BUILD", help="run the regression suite for leader epochs and replication on this build, which is written like a side of "
+                        "`ordeal compare`: ordeal, a binary of it, or a Kafka version or directory with any patches")
     p.add_argument("--group", metavar="LETTER", action=Once, help="run only the bugs of this group: A (replication), B (idempotence), C (transactions), D (groups), E (disk), F "
                         "(metadata), G (clients), H (consumer groups), I (share groups)")
-    p.add_argument("--bug", metavar="NAME", action=Once, help="run only this bug, given by id (A1, or KAFKA-7164 with --kafka) or name (repl.truncate_to_hw)")
+    p.add_argument("--bug", metavar="NAME", action=Once, help="run only this bug, given by id (A1, or KAFKA-7164 with --kafka or --against) or name (repl.truncate_to_hw)")
     p.add_argument("--search", action="store_true", help=f"also search for each bug with random seeds instead of its scenario, {corpus.SEARCHES} times; an interrupted "
                         "search resumes where it stopped")
     p.add_argument("--cap", "--cpu-time", type=positive_duration, metavar="T", help="the CPU time limit of each search (default 120s)")
@@ -37,7 +39,7 @@ def parser() -> Parser:
     p.add_argument("--time", type=plan_duration, metavar="T", help="the simulated duration of each run in a search (default: chosen by the simulator)")
     p.add_argument("--real", action="store_true", help="also run trials on real processes, for the bugs that real faults can trigger")
     p.add_argument("--kafka", action="store_true", help="instead, run published bugs of Apache Kafka on the last release that had each and on the first without it")
-    p.add_argument("--trials", type=positive, metavar="N", help=f"with --kafka: the number of trials per release (default {KAFKA_TRIALS})")
+    p.add_argument("--trials", type=positive, metavar="N", help=f"with --kafka: the number of trials per release (default {KAFKA_TRIALS}); with --against: per bug (default 1)")
     p.add_argument("--record", action="store_true", help="record the results in docs/corpus.json and regenerate docs/evidence/known-bugs.md; with --kafka, in docs/evidence/kafka-bugs.md")
     p.add_argument("--out", metavar="DIR", help="the directory for corpus.json, junit.xml and corpus.html (default runs/<time>-corpus)")
     p.add_argument("--json", action="store_true", help="print one JSON object per bug")
@@ -46,10 +48,12 @@ def parser() -> Parser:
 
 
 def main(arguments, terminal) -> int:
+    if arguments.against is not None:
+        return regression.run(arguments, terminal)
     if arguments.kafka:
         return published(arguments, terminal)
     if arguments.trials is not None:
-        raise usage("--trials needs --kafka")
+        raise usage("--trials needs --kafka or --against")
     for option in ("budget", "cap", "time"):
         if getattr(arguments, option) and not arguments.search:
             raise usage(f"--{option} needs --search")

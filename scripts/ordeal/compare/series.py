@@ -23,7 +23,7 @@ class Series:
 
     def job(self, seed: int) -> jobs.Job:
         spec = options.of_command(f"{self.command} --seed {seed}")
-        return jobs.trial_job(f"{self.label}-{seed}", spec, functools.partial(_measure, self.properties))
+        return jobs.trial_job(f"{self.label}-{seed}", spec, functools.partial(measure, self.properties))
 
     def has_run(self, seed: int) -> bool:
         return f"{self.label}-{seed}" in self.ledger.rows
@@ -38,7 +38,7 @@ class Series:
         return Outcome(seed, violated, checked, row["excluded"], row["undecided"], impacts, allowed, row["folder"], reached, failed)
 
 
-def _measure(properties: list[str], trial: Trial) -> Row:
+def measure(properties: list[str], trial: Trial) -> Row:
     run, spec = trial.folder, trial.spec
     jobs.drop_history(trial)
     found, aggregates = verdict.load(run), json.loads((run / "aggregates.json").read_text())

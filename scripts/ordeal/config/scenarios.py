@@ -21,6 +21,7 @@ TARGET_KEYS = ("on", "from", "to", "node", "kill", "start", "stop", "pause", "re
 NAMED_HOST = re.compile(r"\bhost\(([^)]*)\)")
 ZOOKEEPER = re.compile(r"(^|[ |&-]|(?<!\w)\(|\bone\()zookeeper(?![\w./])")  # not the name of a topic, group or step
 REQUESTS = {"move": "partition.move", "elect": "partition.elect", "alter": "topic.set"}  # the fault that sends the same request as a step
+ROLES = "process.roles"
 ONLY_OURS = ("log.segment.bytes",)  # defaults that Apache Kafka rejects: it does not allow segments this small
 
 
@@ -33,6 +34,10 @@ class Scenario:
     def bugs(self) -> list[str]:
         return [self.read["bug"], *self.read.get("with", [])] if self.read.get("bug") else []
 
+    @property
+    def has_dedicated_controller(self) -> bool:
+        return "script" in self.read and self.read["cluster"].get("set", {}).get(ROLES) == "broker"
+
     def refusals(self, watched: bool) -> list[tuple[str, str, str]]:
         """Returns (what, why, where) for each unsupported feature. `watched` means that the brokers write no trace."""
         return [(what, why, where) for what, why, where in self.read.get("refused_if_watched" if watched else "refused", [])]
@@ -43,6 +48,8 @@ class Scenario:
         complete = self._with_defaults()
         defaults = {key: value for key, value in complete["brokers"].items() if ours or key not in ONLY_OURS}
         settings = {key: value for key, value in (defaults | cluster.get("set", {})).items() if ours or not key.startswith("ordeal.")}
+        if self.has_dedicated_controller:
+            del settings[ROLES]  # the target gives each node its own
         load, own = complete["workload"], len(self.read["clients"])
         first = load["topics"][0]
         minimum = first.get("configs", {}).get("min.insync.replicas", settings["min.insync.replicas"])
@@ -91,6 +98,7 @@ class Scenario:
             "clients": self.read["clients"],
             "faults": [*self.read.get("faults", []), *requests],
             "unclean": unclean,
+            "dedicated_controller": self.has_dedicated_controller,
             "retention": [part for part in parts if "retention.ms" in part or "retention.bytes" in part],
         }
 

@@ -34,6 +34,7 @@ class Monitor:
         self.observers: list[Observer] = []
         self._target, self._directory, self._terminal = target, directory, terminal
         self._nemesis: Nemesis | None = None
+        self._own_nemesis: Nemesis | None = None  # that of a shared cluster outlives the trial
         self._delegate: Delegate | None = None
         self._client_hosts = {*workload_hosts, *script_hosts}
         self._client_tails = {host: Tail(layout.client_file(directory, host, "out.log")) for host in workload_hosts}
@@ -47,9 +48,12 @@ class Monitor:
 
     def start_nemesis(self) -> None:
         log, on_loopback = self._directory / "nemesis.log", self._target.network == LOOPBACK
-        self._nemesis = Nemesis(paths.binary("ordeal-nemesis"), log, self._target.client_environment(), on_loopback)
-        self._delegate = Delegate(self._nemesis, self._target.injectors)
-        self._nemesis.on_event = self._delegate.on_event
+        self._own_nemesis = Nemesis(paths.binary("ordeal-nemesis"), log, self._target.client_environment(), on_loopback)
+        self.attach(self._own_nemesis)
+
+    def attach(self, nemesis: Nemesis) -> None:
+        self._nemesis, self._delegate = nemesis, Delegate(nemesis, self._target.injectors)
+        nemesis.on_event = self._delegate.on_event
 
     @property
     def failed_faults(self) -> list[str]:
@@ -61,8 +65,8 @@ class Monitor:
         return [*self.failed_faults, *(reason for injector in self._target.injectors for reason in injector.unmet())]
 
     def close(self) -> None:
-        if self._nemesis:
-            self._nemesis.close()
+        if self._own_nemesis:
+            self._own_nemesis.close()
 
     def tick(self) -> None:
         """Reads everything that is new. Raises an error if the nemesis or a client has exited unexpectedly."""

@@ -182,7 +182,7 @@ class Target:
         return self.folder(run, node) / "data"
 
     def trace_files(self, run: Path) -> list[Path]:
-        names = [str(n) for n in self.nodes()] if self.traces else [WATCH_FOLDER]
+        names = [str(n) for n in (*self.nodes(), *self.metadata_nodes())] if self.traces else [WATCH_FOLDER]
         return [run / "nodes" / name / "trace.jsonl" for name in names]
 
     def settings(self) -> dict:

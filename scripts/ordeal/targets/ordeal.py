@@ -5,6 +5,7 @@ import subprocess
 from pathlib import Path
 
 from ordeal import layout, paths
+from ordeal.config.addresses import CLIENT, CONTROLLER
 from ordeal.errors import usage
 from ordeal.targets.base import Target, refused
 
@@ -38,18 +39,22 @@ class OrdealBroker(Target):
         builds = {"broker binary": self.spec.target_options.get("broker_binary"), "upgraded to": self.spec.upgrade_to}
         return {name: build for name, build in builds.items() if build}
 
+    def metadata_nodes(self) -> list[int]:
+        return [layout.FIRST_METADATA_NODE] if self.spec.script.get("dedicated_controller") else []
+
     def prepare(self, run: Path) -> None:
         security = self.security_settings()
-        for node in self.nodes():
-            config = layout.write_node(self.spec, node, run, security)
+        for node in self.servers():
+            config = layout.write_node(self.spec, node, run, security, self.metadata_nodes())
             done = subprocess.run([self._program(), "--config", str(config), "--check-config"], capture_output=True, text=True)
             if done.returncode != 0:
                 raise refused("broker settings", done.returncode, done.stdout + done.stderr)
 
     def node(self, run: Path, node: int) -> dict:
         folder, log = self.folder(run, node), str(self.log(run, node))
+        port = self.spec.addresses.port(CONTROLLER if node in self.metadata_nodes() else CLIENT)
         return {"id": f"n{node}", "kind": "node", "argv": [self._program(), "--config", str(folder / "server.properties"), *self.state_words(folder)],
-                "cwd": str(folder), "stdout": log, "stderr": log, "port": self.endpoint(node)[1], "ready_timeout_ms": self.start_s * 1000,
+                "cwd": str(folder), "stdout": log, "stderr": log, "port": port, "ready_timeout_ms": self.start_s * 1000,
                 "trace": str(folder / "trace.jsonl"), "wait": True}
 
 

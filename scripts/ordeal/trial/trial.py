@@ -161,7 +161,7 @@ class Trial:
             situation_options.check_rounds(s, s.faults)
         preflight.check_target(s, self.target)
         preflight.check_parameters(s, self.folder / "plan.yaml")
-        preflight.prepare_brokers(s, self.target, self.folder)
+        self._prepare_brokers()
         if s.upgrade_to:
             self._upgraded = {node: self.target.upgraded_argv(self.folder, node) for node in self.target.nodes()}
         machines.check_data_directories(self.target, self.folder)
@@ -173,6 +173,9 @@ class Trial:
         (self.folder / "topology.json").write_text(json.dumps(self._topology(), indent=2) + "\n")
         document.write(self)
 
+    def _prepare_brokers(self) -> None:
+        preflight.prepare_brokers(self.spec, self.target, self.folder)
+
     def _topology(self) -> dict[str, Any]:
         client_hosts = [{"id": f"c{c}", "ip": self.spec.addresses.client(c)} for c in range(1, len(self.clients.all) + 1)]
         hosts = {"nodes": self.target.hosts(), "clients": client_hosts}
@@ -182,12 +185,8 @@ class Trial:
         s, target, monitor, began = self.spec, self.target, self.monitor, time.monotonic()
         self._set_up_network()
         began_nodes = time.monotonic()
-        waiting = {n: monitor.nemesis.send("spawn", **self._spawn_of(n)) for n in target.servers()} if target.controlled else {}
-        for node, pending in waiting.items():
-            try:
-                monitor.wait_while(pending, "start", f"waiting for broker n{node}", target.start_s + 10)
-            except Refused as refused:
-                raise self._broker_error(node, f"did not start: {refused}") from refused
+        if target.controlled:
+            self._start_servers()
         self._start_watcher()
         for injector in target.injectors:
             injector.prepare()
@@ -196,6 +195,14 @@ class Trial:
         controller = f" · controller n{monitor.live.controller[0]}" if monitor.live.controller[0] else ""
         state = up if target.controlled else "are responding (external cluster)"
         self.terminal.phase("start", f"{s.nodes}/{s.nodes} brokers {state}{controller}")
+
+    def _start_servers(self) -> None:
+        waiting = {n: self.monitor.nemesis.send("spawn", **self._spawn_of(n)) for n in self.target.servers()}
+        for node, pending in waiting.items():
+            try:
+                self.monitor.wait_while(pending, "start", f"waiting for broker n{node}", self.target.start_s + 10)
+            except Refused as refused:
+                raise self._broker_error(node, f"did not start: {refused}") from refused
 
     def _spawn_of(self, node: int) -> dict[str, Any]:
         return self.target.node(self.folder, node) | ({"other_argv": self._upgraded[node]} if node in self._upgraded else {})
@@ -403,19 +410,24 @@ class Trial:
         self.terminal.phase("drain", f"{partitions} partitions read to their end · {audited.get('records', 0):,} records")
 
     def _stop(self) -> None:
-        monitor, limit = self.monitor, self.target.stop_s
+        monitor = self.monitor
         for watcher in self._watchers:  # leader changes during the shutdown are not part of the trial
             monitor.wait_while(monitor.nemesis.send("stop", id=watcher["id"], timeout_ms=5000), "stop", "stopping the watcher", 10)
-        for nodes in (self.target.nodes(), self.target.metadata_nodes()) if self.target.controlled else ():
-            waiting = [monitor.nemesis.send("stop", id=f"n{n}", timeout_ms=limit * 1000) for n in nodes]
-            if slow := [one for one in waiting if monitor.wait_while(one, "stop", "controlled shutdown", limit + 10).get("killed")]:
-                self.terminal.phase("stop", f"{count(len(slow), 'broker')} ignored SIGTERM for {limit} s and had to be killed")
+        if self.target.controlled:
+            self._stop_servers()
         if self.disks:
             self.target.release_disks()
             monitor.wait_while(monitor.nemesis.send("unmount"), "stop", "saving the data directories", UNMOUNT_S)
         monitor.tick()
         self.target.finish(self.folder)
         document.write(self)
+
+    def _stop_servers(self) -> None:
+        monitor, limit = self.monitor, self.target.stop_s
+        for nodes in (self.target.nodes(), self.target.metadata_nodes()):
+            waiting = [monitor.nemesis.send("stop", id=f"n{n}", timeout_ms=limit * 1000) for n in nodes]
+            if slow := [one for one in waiting if monitor.wait_while(one, "stop", "controlled shutdown", limit + 10).get("killed")]:
+                self.terminal.phase("stop", f"{count(len(slow), 'broker')} ignored SIGTERM for {limit} s and had to be killed")
 
     def _check(self, may_repeat: bool = True) -> int:
         self.terminal.live("check", "reading the history")

@@ -36,7 +36,7 @@ BUGS = (
         "0.11.0.0 inter.broker.protocol.version=0.10.2 log.message.format.version=0.10.2",
         "0.11.0.0",
         "lost-write",
-        r"Truncating log t-0 to offset 2\b",
+        r"Truncating log t-0 to offset 3\b",
     ),
     Bug(
         ("KAFKA-5494",),
@@ -54,7 +54,7 @@ BUGS = (
         "1.1.1",
         "2.0.0",
         "inconsistent-offsets",
-        r"leader replied with an offset 9 >= the follower's log end offset 6 in t-0",
+        r"leader replied with an offset 4 >= the follower's log end offset 4 in t-0",
     ),
     Bug(
         ("KAFKA-7128",),
@@ -123,7 +123,6 @@ BUGS = (
         "3.4.1",
         "3.5.0",
         "lost-write",
-        options="--metadata-nodes 1",
     ),
     Bug(
         ("KAFKA-14402", "KIP-890"),
@@ -140,6 +139,5 @@ BUGS = (
         "4.0.0",
         "4.1.0",
         "lost-write",
-        options="--metadata-nodes 1",
     ),
 )

@@ -101,7 +101,8 @@ nlohmann::json Orders::state() const {
   }
   const std::uint64_t ended = progress_.ok + progress_.fail + progress_.info;
   const std::uint64_t sent = progress_.invoked;
-  state["records"] = {{"sent", sent}, {"acked", progress_.ok.load()}, {"unacked", sent - ended}};
+  state["records"] = {
+      {"sent", sent}, {"acked", progress_.ok.load()}, {"unacked", sent - ended}, {"consumed", progress_.reads.load()}};
   if (client_) state["client"] = client_->state();
   return state;
 }

@@ -19,7 +19,7 @@ from ordeal.situations import settings as situation_settings
 from ordeal.targets import capabilities
 from ordeal.targets.kafka import kafka_files, kafka_metadata, tiered_storage, zookeeper
 from ordeal.targets.base import Target, no_mutations
-from ordeal.targets.kafka.kafka_properties import broker_properties, properties, voters_of, write
+from ordeal.targets.kafka.kafka_properties import broker_properties, for_zookeeper, properties, write
 from ordeal.targets.kafka.kafka_releases import KRAFT, MODES, ZOOKEEPER
 from ordeal.terminal import Terminal
 
@@ -96,6 +96,8 @@ class KafkaBroker(Target):
         known = set().union(*(build.names() for build in self.builds))
         if self.spec.situations:
             self.spec.settings = situation_settings.for_kafka(self.spec.settings, known)
+        if self.spec.script and self.mode == ZOOKEEPER:
+            self.spec.settings = for_zookeeper(self.spec.settings)
         refuse_unknown(self.spec.settings, known, self.title)
         if tiered_storage.needs_plugin(self.spec.settings):
             if self.mode == ZOOKEEPER or self.spec.security != "plaintext":
@@ -112,9 +114,12 @@ class KafkaBroker(Target):
             raise usage(f"--kafka-mode {wanted}: {self.title} can be tested only with {modes[0]}", "leave out --kafka-mode")
         self.mode = wanted or modes[0]
         self.controllers = "zookeeper" if self.mode == ZOOKEEPER else "kafka"
-        fewest = METADATA_NODES_MIN[self.mode]
+        fewest = self._fewest_metadata_nodes()
         if not fewest <= self.spec.target_options.get("metadata_nodes", fewest) <= layout.VOTERS_MAX:
-            raise usage(f"--metadata-nodes must be {fewest} to {layout.VOTERS_MAX} with {self.mode}")
+            raise usage(f"--metadata-nodes must be {fewest} to {layout.VOTERS_MAX} with {'this scenario' if self.spec.script else self.mode}")
+
+    def _fewest_metadata_nodes(self) -> int:
+        return 1 if self.spec.script.get("dedicated_controller") else METADATA_NODES_MIN[self.mode]
 
     def _fit(self, terminal: Terminal) -> None:
         release = self.oldest.release
@@ -142,7 +147,7 @@ class KafkaBroker(Target):
         return found | super().unsupported()
 
     def metadata_nodes(self) -> list[int]:
-        count = self.spec.target_options.get("metadata_nodes", METADATA_NODES_MIN[self.mode])
+        count = self.spec.target_options.get("metadata_nodes", self._fewest_metadata_nodes())
         return list(range(layout.FIRST_METADATA_NODE, layout.FIRST_METADATA_NODE + count))
 
     def prepare(self, run: Path) -> None:
@@ -150,7 +155,7 @@ class KafkaBroker(Target):
             return self._prepare_zookeeper(run)
         added = self.security_settings() | (tiered_storage.properties(self._storage_plugin, run, self.spec.nodes) if self._storage_plugin else {})
         files = [write_properties(self.spec, node, run, self.dynamic_quorum, self.metadata_nodes(), added) for node in self.servers()]
-        initial = ",".join(f"{voter}:{cluster_id(voter)}" for voter in voters_of(self.spec))  # with their directory ids
+        initial = ",".join(f"{voter}:{cluster_id(voter)}" for voter in layout.voters_of(self.spec))  # with their directory ids
         voting = layout.VOTERS_MAX if self.dynamic_quorum else 0
         kafka_files.format_all(self.oldest, files[:voting], cluster_id(run.name), "--initial-controllers", initial)
         starts_older = composed.RAISE_FEATURE in composed.verbs_of(self.spec.rounds) and self.oldest.release.since("4.0")

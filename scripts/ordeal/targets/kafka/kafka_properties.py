@@ -10,11 +10,6 @@ from ordeal.config.spec import PAGE_CACHE, Spec
 from ordeal.situations.composed import MOVE_LOGS
 
 
-def voters_of(spec: Spec, dedicated: Sequence[int] = ()) -> list[str]:
-    voters = dedicated or range(1, min(spec.nodes, layout.VOTERS_MAX) + 1)
-    return [f"{node}@{spec.addresses.advertised(node, CONTROLLER)}" for node in voters]
-
-
 def broker_properties(spec: Spec, node: int, directory: Path) -> dict[str, str]:
     """Returns the properties that KRaft and ZooKeeper have in common."""
     replicas, in_sync = str(min(3, spec.nodes)), str(min(2, spec.nodes))
@@ -39,7 +34,7 @@ def broker_properties(spec: Spec, node: int, directory: Path) -> dict[str, str]:
 
 def properties(spec: Spec, node: int, directory: Path, dynamic_quorum: bool = False, dedicated: Sequence[int] = ()) -> dict[str, str]:
     """Returns the properties of a KRaft node. `dedicated` are the nodes that are only controllers."""
-    voters, common = voters_of(spec, dedicated), broker_properties(spec, node, directory)
+    voters, common = layout.voters_of(spec, dedicated), broker_properties(spec, node, directory)
     roles: dict[str, tuple[str, ...]] = {} if node in dedicated else {"broker": (CLIENT, REPLICATION)}
     if any(voter.startswith(f"{node}@") for voter in voters):
         roles["controller"] = (CONTROLLER,)
@@ -53,6 +48,14 @@ def properties(spec: Spec, node: int, directory: Path, dynamic_quorum: bool = Fa
         **({"controller.quorum.bootstrap.servers": servers} if dynamic_quorum else {"controller.quorum.voters": ",".join(voters)}),
         **spec.settings,
     }
+
+
+def for_zookeeper(settings: Mapping[str, str]) -> dict[str, str]:
+    """Translates a scenario's session timeout from KRaft. ZooKeeper's client derives its heartbeat interval from it."""
+    translated = {key: value for key, value in settings.items() if key != "broker.heartbeat.interval.ms"}
+    if timeout := translated.pop("broker.session.timeout.ms", None):
+        translated.setdefault("zookeeper.session.timeout.ms", timeout)
+    return translated
 
 
 def write(directory: Path, settings: Mapping[str, object], name: str = "server.properties") -> Path:
