@@ -115,9 +115,10 @@ void Nemesis::execute(const std::string& name, const json& command, const json& 
   const auto reply = [&](const Status& done) {
     done ? journal_.reply(re, json::object()) : journal_.refuse(re, done.error().text);
   };
-  if (name == "trial.next") {
+  if (name == "trial.switch") {
     if (script_ || !plan_over_ || !injector_.active().empty()) return journal_.refuse(re, "faults are still scheduled");
     world_.view.partitions.clear();  // a topic that is created again starts at epoch 0
+    journal_.event("nemesis.stop", {{"pid", ::getpid()}});
     const Status opened = journal_.open_file(command.at("faults"));
     if (opened) journal_.event("env", environment());
     return reply(opened);

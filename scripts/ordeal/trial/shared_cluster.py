@@ -88,7 +88,11 @@ class _Guest(Trial):
             self._delete(self._servers.topics, nemesis)
         self._servers.topics = tuple(topic["name"] for topic in self.spec.workload_extra["topics"])
         self._began_ns = time.monotonic_ns()
-        nemesis.call("trial.next", faults=str(self.folder / "faults.jsonl"))
+        self._record_faults_in(self.folder)
+
+    def _record_faults_in(self, directory: Path) -> None:
+        """The checker accepts a file of faults only once the nemesis has ended it."""
+        self.monitor.nemesis.call("trial.switch", faults=str(directory / "faults.jsonl"))
 
     def _delete(self, topics: tuple[str, ...], nemesis: Nemesis) -> None:
         """Returns when no broker lists them, so that neither the watcher nor a client sees their old leaders."""
@@ -109,6 +113,7 @@ class _Guest(Trial):
         """They are running already."""
 
     def _stop_servers(self) -> None:
+        self._record_faults_in(self._servers.folder)
         for node in self.target.servers():
             shutil.copytree(self.target.folder(self._servers.folder, node), self.target.folder(self.folder, node), ignore=NOT_COPIED)
 
