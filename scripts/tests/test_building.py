@@ -7,11 +7,13 @@ import re
 import shutil
 import subprocess
 from pathlib import Path
+from unittest import mock
 
 import pytest
 from tree import ROOT
 
 from ordeal import paths
+from ordeal.commands import package
 from ordeal.package import home
 from ordeal.package.debian import HOST
 from ordeal.terminal import Terminal
@@ -178,3 +180,14 @@ def test_optimized_objects_are_linked_first(program, optimized):
 def test_the_presets_of_the_long_tests_can_be_configured(preset, tmp_path):
     subprocess.run(["cmake", "--preset", preset, "-B", tmp_path], cwd=ROOT, check=True)
     assert (tmp_path / "build.ninja").is_file()
+
+
+@pytest.mark.parametrize(("options", "preset", "sysroot"), [([], "wheel", "own"), (["--arch", "arm64"], "wheel-arm64", "unpacked")])
+def test_only_the_option_selects_the_architecture_of_the_wheel(tmp_path, monkeypatch, options, preset, sysroot):
+    monkeypatch.setitem(package.debian.ARCHITECTURES, HOST.machine, "amd64")
+    monkeypatch.setattr(package.sysroot, "arm64", lambda: Path("unpacked"))
+    monkeypatch.setattr(build, "ensure", ensure := mock.Mock(side_effect=InterruptedError))
+    with mock.patch.dict(os.environ, ORDEAL_SYSROOT="own"):
+        with pytest.raises(InterruptedError):
+            package.main(package.parser().parse_args([*options, "--out", str(tmp_path)]), Terminal(io.StringIO()))
+        assert (ensure.call_args.args[2], os.environ["ORDEAL_SYSROOT"]) == (preset, sysroot)

@@ -31,7 +31,7 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
     arguments.out.mkdir(parents=True, exist_ok=True)
     if arguments.arch and arguments.arch != debian.ARCHITECTURES.get(debian.HOST.machine):
         terminal.live("package", "unpacking Debian's libraries for arm64")
-        os.environ[debian.SYSROOT] = str(sysroot.arm64())
+        os.environ[debian.SYSROOT] = os.environ[debian.WHEEL_SYSROOT] = str(sysroot.arm64())
     build.ensure(terminal, home.PROGRAMS, home.preset(debian.target()))
     terminal.live("package", "collecting programs, libraries and data")
     command = [sys.executable, "-m", "hatchling", "build", "-t", "wheel", "-d", str(arguments.out.resolve())]

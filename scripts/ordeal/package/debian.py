@@ -15,7 +15,8 @@ from ordeal.errors import OrdealError
 
 ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}  # the kernel's names, which wheels use too, and Debian's
 DATABASE = "var/lib/dpkg"
-SYSROOT = "ORDEAL_SYSROOT"  # cmake/Arm64.cmake reads this variable too
+SYSROOT = "ORDEAL_SYSROOT"  # for cmake/Arm64.cmake; a developer may have set it for other builds
+WHEEL_SYSROOT = "ORDEAL_WHEEL_SYSROOT"  # passes the choice of `ordeal package --arch` on to the Hatchling hook
 # The hooks of this machine's apt would act on its own caches.
 APT_SETTINGS = """
 #clear APT::Update::Pre-Invoke; #clear APT::Update::Post-Invoke; #clear APT::Update::Post-Invoke-Success; #clear APT::Architectures;
@@ -47,7 +48,7 @@ HOST = System()
 
 def target() -> System:
     """Returns the system that the wheel is built for."""
-    return System(Path(os.environ[SYSROOT]).resolve(), "aarch64") if os.environ.get(SYSROOT) else HOST
+    return System(Path(os.environ[WHEEL_SYSROOT]).resolve(), "aarch64") if os.environ.get(WHEEL_SYSROOT) else HOST
 
 
 def run(*command: str | Path) -> str:
