@@ -33,15 +33,13 @@ root="$(mktemp -d)"
 taken="$(mktemp)"  # lists the files of this machine that go into the image
 trap 'rm -rf "$root" "$taken"' EXIT
 
-# Merged /usr, as Debian lays it out: a library that ldd names under /lib lands in /usr/lib through the links.
-mkdir -p "$root"/usr/{bin,sbin,lib,lib64} "$root"/{tmp,proc,sys,dev,etc/ordeal,var/lib/ordeal}
-for link in bin sbin lib lib64; do ln -s "usr/$link" "$root/$link"; done
+mkdir -p "$root"/{usr/bin,usr/lib,tmp,proc,sys,dev,etc/ordeal,var/lib/ordeal}
 
 install -m 755 "$here/start-broker.sh" "$root/usr/bin/start-broker"
 install -m 644 "$here/broker.properties" "$root/etc/ordeal/broker.properties"
 
 put() {  # put FILE DESTINATION
-  install -m 755 "$1" "$2"
+  install -D -m 755 "$1" "$2"
   echo "$1" >> "$taken"
 }
 
@@ -99,6 +97,7 @@ take_broker() {
   local broker="${ORDEAL_BIN:-$here/../build/dev/bin}/ordeal-broker"
   local flags=() ours=(-e "$broker")
   take sh cat ls mkdir chown sleep "$broker"
+  ln -s usr/bin "$root/bin"  # for /bin/sh
   $licensed || return 0
   mkdir -p "$licenses"
   if [[ -d "$here/../licenses" ]]; then  # This script runs from an installed wheel, which has the notices of its own files.

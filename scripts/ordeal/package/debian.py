@@ -3,15 +3,18 @@
 compose/make-base.sh runs this module as `debian DIRECTORY MACHINE PACKAGE...`.
 """
 
+import contextlib
 import os
 import platform
 import subprocess
 import sys
 import tempfile
+from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
 from ordeal.errors import OrdealError
+from ordeal.printable import error_text
 
 ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}  # the kernel's names, which wheels use too, and Debian's
 DATABASE = "var/lib/dpkg"
@@ -69,8 +72,7 @@ def unpack(system: System, packages: list[str]) -> None:
     info.mkdir(parents=True)
     for name in ("bin", "sbin", "lib", "lib64"):
         (system.root / "usr" / name).mkdir(parents=True, exist_ok=True)
-        if not (system.root / name).exists():
-            (system.root / name).symlink_to(f"usr/{name}")
+        (system.root / name).symlink_to(f"usr/{name}")
     with tempfile.TemporaryDirectory(prefix="ordeal-apt-") as scratch, open(info.parent / "status", "w") as status:
         for archive in _download(Path(scratch), ARCHITECTURES[system.machine], packages):
             name = archive.name.partition("_")[0]
@@ -94,9 +96,16 @@ def _download(directory: Path, architecture: str, packages: list[str]) -> list[P
     return sorted((directory / "archives").glob("*.deb"))
 
 
-if __name__ == "__main__":
+@contextlib.contextmanager
+def exit_on_error() -> Iterator[None]:
+    """Reports an error as the command line does, for the modules that other programs start."""
     try:
-        unpack(System(Path(sys.argv[1]).resolve(), sys.argv[2]), sys.argv[3:])
+        yield
     except OrdealError as error:
-        print(f"{error.detail}ordeal: {error.message}\n  next: {error.hint}", file=sys.stderr)
+        sys.stderr.write(error_text(error.message, error.hint, error.detail))
         sys.exit(error.code)
+
+
+if __name__ == "__main__":
+    with exit_on_error():
+        unpack(System(Path(sys.argv[1]).resolve(), sys.argv[2]), sys.argv[3:])

@@ -16,18 +16,15 @@ class Programs(BuildHookInterface):
         if version == "editable":  # an editable install is a checkout, which builds on first use
             return
         sys.path.insert(0, str(Path(self.root) / "scripts"))
-        from ordeal.errors import OrdealError
         from ordeal.package import debian, home
         from ordeal.terminal import Terminal
         from ordeal.toolchain import build
 
         self._scratch = tempfile.TemporaryDirectory(prefix="ordeal-wheel-")
-        try:
+        with debian.exit_on_error():
             system = debian.target()
             build.ensure(Terminal(sys.stderr), home.PROGRAMS, home.preset(system))
             platform = home.fill(Path(self._scratch.name), system)
-        except OrdealError as error:
-            sys.exit(f"{error.detail}ordeal: {error.message}\n  next: {error.hint}")
         build_data["force_include"][self._scratch.name] = "ordeal/_home"
         build_data["pure_python"] = False
         build_data["tag"] = f"py3-none-{platform}"

@@ -14,7 +14,7 @@ from urllib.parse import quote
 
 from ordeal import paths
 from ordeal.errors import OrdealError
-from ordeal.package.debian import DATABASE, HOST, System
+from ordeal.package.debian import DATABASE, HOST, System, exit_on_error
 
 SHARE = Path("/usr/share")
 SOURCES = ("broker", "checker", "faults", "simulator", "workloads")
@@ -148,7 +148,7 @@ def _missing(what: str, why: str) -> OrdealError:
 
 
 def main(directory: str, *flags: str) -> None:
-    try:
+    with exit_on_error():
         if "--unpacked" in flags:
             notices = Notices(Path(directory), System(Path(flags[-1]).resolve()))
             notices.add_all_packages()
@@ -158,9 +158,6 @@ def main(directory: str, *flags: str) -> None:
         if "--compiled-in" in flags:
             notices.add_compiled_in()
         notices.finish()
-    except OrdealError as error:
-        print(f"{error.detail}ordeal: {error.message}\n  next: {error.hint}", file=sys.stderr)
-        sys.exit(error.code)
 
 
 if __name__ == "__main__":
