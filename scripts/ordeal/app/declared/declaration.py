@@ -105,6 +105,7 @@ class App:
         """Restores the result of dataclasses.asdict(), which a trial's spec contains."""
         app = cls(**stored)
         app.inputs, app.outputs = [Source(**one) for one in stored["inputs"]], [Destination(**one) for one in stored["outputs"]]
+        app.services = dict(app.services)  # a trial may relocate them, and the spec must keep the declared addresses for a replay
         app.stages = {name: Stage(**one) for name, one in stored.get("stages", {}).items()}
         return app
 

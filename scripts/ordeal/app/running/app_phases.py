@@ -68,7 +68,6 @@ class AppPhases:
             raise usage("--app-oracle baseline needs a second, empty cluster", "use a target whose brokers Ordeal starts, such as kafka")
         self._shares_network, self._untested = target.network == LOOPBACK, list[str]()
         if self._shares_network:
-            self.app.services = dict(self.app.services)  # the specification keeps the declared addresses, for a replay
             shared_network.fit(self.app, self.spec.addresses)
             self._untested = [UNPROXIED.format(name) for name in self.app.services if name not in self.app.service_commands]
         placement = (self.app, self.directory, target.bootstrap())
