@@ -54,6 +54,9 @@ class Terminal:
         for text in lines:
             self.line(text)
 
+    def warning(self, text: str) -> None:
+        self.line(f"{self.paint('warning:', 'yellow', 'bold')} {text}")
+
     def phase(self, label: str, text: str) -> None:
         """A finished step: `  start     3/3 brokers up in 0.21 s`."""
         self._last_plain = time.monotonic()

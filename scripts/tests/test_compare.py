@@ -265,5 +265,7 @@ def test_a_build_is_simulated_only_by_a_simulator_that_is_no_older(tmp_path):
 def test_only_the_warnings_of_trials_are_shown_and_each_once():
     shown = progress.LiveOnly(Terminal(stream := io.StringIO()))
     shown.phase("start", "3/3 brokers up")
-    shown.lines(["warning: the variable BROKERS has the address kafka:9092"] * 2)
+    shown.line("first: the application logged a warning: retrying")
+    for _ in range(2):
+        shown.warning("the variable BROKERS has the address kafka:9092")
     assert stream.getvalue() == "warning: the variable BROKERS has the address kafka:9092\n"

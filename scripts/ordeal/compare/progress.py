@@ -11,13 +11,16 @@ class LiveOnly(Terminal):
 
     def __init__(self, terminal: Terminal):
         super().__init__(terminal.stream)
-        self._warnings: set[str] = set()
+        self._terminal, self._warnings = terminal, set[str]()
 
     def line(self, text: str = "") -> None:
         self.clear()
-        if "warning:" in text and text not in self._warnings:
+
+    def warning(self, text: str) -> None:
+        if text not in self._warnings:
             self._warnings.add(text)
-            super().line(text)
+            self.clear()
+            self._terminal.warning(text)
 
 
 class Pairs:

@@ -15,7 +15,8 @@ NO_GUARANTEE = "the application has no guarantee to uphold, so lost inputs alone
 
 
 def show(spec: Spec, terminal: Terminal) -> None:
-    terminal.lines(f"{terminal.paint('warning:', 'yellow', 'bold')} {text}" for text in of(spec))
+    for text in of(spec):
+        terminal.warning(text)
 
 
 def of(spec: Spec) -> Iterator[str]:

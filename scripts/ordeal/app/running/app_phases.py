@@ -124,7 +124,7 @@ class AppPhases:
         s = self.spec
         self.instances.prepare()
         for text in shared_network.warnings(self.app, self.instances.template()) if self._shares_network else ():
-            self.terminal.line(f"{self.terminal.paint('warning:', 'yellow', 'bold')} {text}")
+            self.terminal.warning(text)
         self.terminal.lines([f"  not tested: {text}" for text in self._untested])
         stamped = {name: {"message.timestamp.type": "LogAppendTime"} for name in self.app.output_topics}
         configs = {name: {"min.insync.replicas": str(s.min_isr)} | stamped.get(name, {}) for name in self.app.topics}
