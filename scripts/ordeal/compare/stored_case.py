@@ -5,7 +5,7 @@ import shlex
 from dataclasses import dataclass
 from pathlib import Path
 
-from ordeal import confinement, layout, paths, runs
+from ordeal import paths, runs
 from ordeal.arguments import without
 from ordeal.campaign import documents
 from ordeal.errors import usage
@@ -38,12 +38,11 @@ def read(name: str, testbed: str | None) -> StoredCase:
         )
     if not (found := symptoms.of(run)):
         raise usage(f"--case {name}: this trial has no violation", "name a trial that failed")
-    finding = finding if finding in found else min(found, key=lambda one: bool(found[one]["defect"]))
-    whole = case.of_trial(run, bool(found[finding]["situation"]), testbed)
+    finding = finding if finding in found else symptoms.foremost(found)
+    whole = case.of_untrusted_trial(run, bool(found[finding]["situation"]), testbed)
     with_faults = (one for one in reductions.guesses(whole, found[finding], read_events(run)) if one.get("rounds") != [IDLE])
     (directory := paths.runs_dir() / "compare-cases").mkdir(parents=True, exist_ok=True)
     spec = next(with_faults, whole).spec(directory, 1)
-    confinement.check_broker_settings(layout.node_properties(spec, 1, Path()), paths.shown(run / "trial.json"))
     checked = {row["name"] for row in documents.document(run / "verdict.json", properties=list)["properties"]}
     return StoredCase(finding, sorted({found[finding]["property"]} & checked), without(shlex.split(spec.command)[2:], "--seed"))
 

@@ -6,10 +6,11 @@ import hashlib
 import json
 import math
 import shlex
+import tempfile
 from pathlib import Path
 from typing import Any
 
-from ordeal import paths, targets
+from ordeal import confinement, layout, paths, targets
 from ordeal.campaign import documents
 from ordeal.campaign.documents import Row
 from ordeal.config import plans, scenarios
@@ -103,3 +104,12 @@ def of_trial(run: Path, in_situation: bool, testbed: str | None = None) -> Case:
         steps = documents.document(run / "resolved-plan.json").get("steps", [])
         document["steps"] = [{key: value for key, value in step.items() if key != "resolved"} for step in steps]
     return Case(arguments, document).lasting(spec["time_s"])
+
+
+def of_untrusted_trial(run: Path, in_situation: bool, testbed: str | None) -> Case:
+    """A trial that the user names may come from elsewhere, so the broker settings in its command are confined like those of a plan."""
+    whole = of_trial(run, in_situation, testbed)
+    with tempfile.TemporaryDirectory() as scratch:
+        spec = whole.spec(Path(scratch), 1)
+    confinement.check_broker_settings(layout.node_properties(spec, 1, Path()), paths.shown(run / "trial.json"))
+    return whole

@@ -3,10 +3,9 @@
 import argparse
 import json
 import shlex
-import tempfile
 from pathlib import Path
 
-from ordeal import confinement, layout, paths, runs
+from ordeal import paths, runs
 from ordeal.campaign import documents, ledger
 from ordeal.campaign.runner import Runner
 from ordeal.errors import PASS, UNKNOWN, VIOLATION, meant, usage
@@ -22,16 +21,13 @@ def shrink(run: Path, out: Path, budget_s: float, arguments: argparse.Namespace,
     build.ensure(terminal)
     if not (found := symptoms.of(run)):
         raise usage(f"{paths.shown(run)} has no violation, so there is nothing to shrink")
-    if (name := arguments.finding or min(found, key=lambda one: bool(found[one]["defect"]))) not in found:
+    if (name := arguments.finding or symptoms.foremost(found)) not in found:
         raise usage(f"--finding: this trial has no {name!r}{meant(name, found)}", f"one of: {', '.join(found)}")
     if arguments.round and arguments.round not in (rounds := found[name]["rounds"]):
         raise usage(f"--round: that round has not shown {name}", f"one of: {shlex.join(rounds)}" if rounds else "leave it out")
     if out.is_dir() or not out.parent.is_dir() or (out.resolve().parent == run.resolve() and out.name in runs.RESULTS):
         raise usage(f"--out {out} cannot be written", "name a new file in an existing directory")
-    whole = case.of_trial(run, bool(found[name]["situation"]), arguments.testbed)
-    with tempfile.TemporaryDirectory() as scratch:
-        spec = whole.spec(Path(scratch), 1)
-    confinement.check_broker_settings(layout.node_properties(spec, 1, Path()), paths.shown(run / "trial.json"))
+    whole = case.of_untrusted_trial(run, bool(found[name]["situation"]), arguments.testbed)
     fingerprint = ledger.fingerprint([name, arguments.round, whole.arguments, whole.document], build.TRIAL_TARGETS)
     places = runs.alternatives(run / f"shrink-{fingerprint[:6]}")
     own = ledger.OwnLedger(

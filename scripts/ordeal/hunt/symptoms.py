@@ -31,6 +31,11 @@ def of(run: Path, in_round: str = "") -> dict[str, Row]:
     return found
 
 
+def foremost(found: dict[str, Row]) -> str:
+    """Returns the name of the first finding that is no known defect, or else that of the first."""
+    return min(found, key=lambda name: bool(found[name]["defect"]))
+
+
 def smallest_round(run: Path) -> Row:
     """Returns the outcome of a trial that has minimized its round, with the time that the last failing candidate took."""
     events = read_events(run)
