@@ -11,7 +11,7 @@ from xml.etree import ElementTree
 import pytest
 
 from ordeal.campaign import availability
-from ordeal.compare import bisection, document, progress, sequential, sides, simulated
+from ordeal.compare import bisection, document, progress, run_options, sequential, sides, simulated
 from ordeal.compare.comparison import Comparison, Outcome, why_excluded
 from ordeal.compare.stored_case import StoredCase
 from ordeal.errors import OrdealError
@@ -232,14 +232,34 @@ def test_the_estimate_is_exact_if_the_outcomes_repeat(a):
 )
 def test_what_a_side_names_is_removed_from_the_case(own, left):
     options = "--target kafka --kafka-version 4.4.0 --set a=1 --set=b=2 --acks=1 --cluster-defaults --plan p.yaml"
-    assert StoredCase("", [], options.split()).options_beside(own.split()) == left.split()
+    beside = StoredCase("", [], options.split()).options_beside([run_options.parse(own.split())])
+    assert run_options.parse(beside) == run_options.parse(left.split())
+
+
+def test_an_option_of_the_case_is_removed_in_any_spelling():
+    stored = StoredCase("", [], ["--brokers", "5", "--no-idempotence", "--rate", "9"])
+    assert stored.options_beside([run_options.parse(["--nodes=3"]), run_options.parse(["--idempotence"])]) == ["--rate=9"]
+
+
+@pytest.mark.parametrize(
+    "words",
+    [
+        ["--promise", "durable", "--guarantee", "ordered"],
+        ["--until-checked", "--acks", "-1", "--no-idempotence"],
+        ["--until-checked", "a,b", "--accept", "c,d", "--set", "e=f,g", "--set", "h=i"],
+        ["--app", "python3 a.py --flag", "--app-steps", "a,b", "--app-set", "keys=10"],
+    ],
+)
+def test_parsed_options_are_written_as_options_with_the_same_meaning(words):
+    given = run_options.parse(words)
+    assert run_options.parse(map(str, run_options.given_in(given))) == given
 
 
 @pytest.mark.parametrize(
     ("options", "simulated_as"),
     [
         ("", "--small"),
-        ("--scenario=s --target ordeal --mutate m", "--scenario s --mutate m"),
+        ("--scenario=s --target ordeal --mutate m", "--mutate m --scenario s"),
         ("--target kafka", None),
         ("--mutate m --testbed=loopback", None),
         ("--mutate m --set a=1", None),
@@ -248,18 +268,19 @@ def test_what_a_side_names_is_removed_from_the_case(own, left):
     ],
 )
 def test_only_options_that_a_simulation_honors_are_simulated(options, simulated_as):
-    source = simulated.source_of(options.split())
+    source = simulated.source_of(run_options.parse(options.split()))
     assert (source and " ".join(source.options)) == simulated_as
 
 
 def test_a_build_is_simulated_only_by_a_simulator_that_is_no_older(tmp_path):
     broker, simulator = tmp_path / "ordeal-broker", tmp_path / "ordeal-sim"
     broker.touch()
-    assert not simulated.source_of(["--broker-binary", str(broker)])
+    given = run_options.parse(["--broker-binary", str(broker)])
+    assert not simulated.source_of(given)
     simulator.touch()
-    assert simulated.source_of(["--broker-binary", str(broker)]).command == [str(simulator)]
+    assert simulated.source_of(given).command == [str(simulator)]
     os.utime(simulator, (0, 0))
-    assert not simulated.source_of(["--broker-binary", str(broker)])
+    assert not simulated.source_of(given)
 
 
 def test_only_the_warnings_of_trials_are_shown_and_each_once():

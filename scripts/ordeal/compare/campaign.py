@@ -13,8 +13,7 @@ from typing import Any
 from ordeal import facts, paths, targets
 from ordeal.campaign import ledger, runner
 from ordeal.campaign.jobs import Job
-from ordeal.cli import Parser
-from ordeal.compare import document, progress, sides, simulated, stored_case
+from ordeal.compare import document, progress, run_options, sides, simulated, stored_case
 from ordeal.compare.comparison import UNTESTABLE, Comparison, Outcome
 from ordeal.compare.series import Series
 from ordeal.config.spec import Spec
@@ -64,18 +63,18 @@ class Campaign:
             raise usage(f"--trials must be 1 to {TRIALS_MAX}")
         if not 0 < arguments.resolution < 100:
             raise usage("--resolution must be above 0 and below 100")
-        self._arguments, self._terminal, self._parser = arguments, terminal, Parser(name, "", "")
-        options.add_run_options(self._parser)
+        self._arguments, self._terminal = arguments, terminal
         build.ensure(terminal)
         self._properties = arguments.property
         self._failed_simulation: Outcome | None = None  # of B, if trials had to follow
-        self._shared = list(self._common_options())
+        self._own = {side: sides.options_of(side) for side in every}
+        self._share([str(one) for one in run_options.given_in(arguments) if one.flag not in sides.SHARED])
         if arguments.case:
-            self._add_case(every)
+            self._add_case()
         self._sides = {side: self._resolve(side) for side in every}
-        if len({bool(spec.situations) for _, spec in self._sides.values()}) > 1 and not any(map(self._has_plan, every)):
+        if len({bool(spec.situations) for _, spec in self._sides.values()}) > 1 and not self._has_plan():
             terminal.line("not every side supports the default plan, so all use the plan mixed")
-            self._shared += ["--plan", "mixed"]
+            self._share([*self._shared, "--plan", "mixed"])
             self._sides = {side: self._resolve(side) for side in every}
         fingerprint = ledger.fingerprint_of_trials((spec for _, spec in self._sides.values()), runner.identity_of(arguments))
         for side in (every[0], every[-1]):
@@ -86,29 +85,28 @@ class Campaign:
         if all(spec.target in ("ordeal", "kafka") for _, spec in self._sides.values()):  # others may have to ask for consent
             self.runner.terminal_of_trials = progress.LiveOnly(terminal)
 
-    def _add_case(self, every: list[str]) -> None:
-        if any(map(self._has_plan, every)):
+    def _share(self, shared: list[str]) -> None:
+        """Sets the options that all sides have before their own."""
+        self._shared = shared
+        self._given = {side: run_options.parse([*shared, *own]) for side, own in self._own.items()}
+
+    def _add_case(self) -> None:
+        if self._has_plan():
             raise usage("--case brings its own faults", "leave out --plan and --scenario")
         case = stored_case.read(self._arguments.case, self._arguments.testbed)
-        own = [*self._shared, *(word for side in every for word in sides.options_of(side))]
-        self._shared[:0] = case.options_beside(own)
+        self._share([*case.options_beside(self._given.values()), *self._shared])
         self._properties = self._properties or case.properties
         self._terminal.phase("case", case.finding)
 
-    def _options(self, side: str) -> list[str]:
-        return [*self._shared, *sides.options_of(side)]
-
-    def _has_plan(self, side: str) -> bool:
-        given = self._parser.parse_args(self._options(side))
-        return bool(given.plan or given.scenario)
+    def _has_plan(self) -> bool:
+        return any(given.plan or given.scenario for given in self._given.values())
 
     def _resolve(self, side: str) -> tuple[str, Spec]:
-        words = self._options(side)
-        given = self._parser.parse_args(words)
+        words, given = [*self._shared, *self._own[side]], self._given[side]
         spec = options.resolve(given)
         if spec.app.get("steps") and given.plan is None and not (given.app_steps or side.startswith("app:")):
             words += ["--plan", "app"]
-            spec = options.resolve(self._parser.parse_args(words))
+            spec = options.resolve(run_options.parse(words))
         if spec.app and not spec.app["promise"]:
             raise usage("applications can be compared only against a stated guarantee", "add --promise, such as --promise at-least-once")
         runner.check_parallel(self._arguments, spec)
@@ -142,7 +140,7 @@ class Campaign:
 
     def simulate(self, a: str, b: str) -> dict[str, Any] | None:
         """Returns the result if both sides can be simulated, and that shows a difference."""
-        of_a, of_b = (simulated.source_of(self._options(side)) for side in (a, b))
+        of_a, of_b = (simulated.source_of(self._given[side]) for side in (a, b))
         if not of_a or not of_b or of_a == of_b or self._properties or self._arguments.cluster:
             return None
         build.ensure(self._terminal, [simulated.PROGRAM])
@@ -204,14 +202,3 @@ class Campaign:
         if self._arguments.json:
             print(json.dumps(found))
         return found["exit"]
-
-    def _common_options(self) -> Iterator[str]:
-        """Yields the options of `ordeal run` that were given for all sides."""
-        for action in self._parser._actions:
-            option, value = action.option_strings[0], getattr(self._arguments, action.dest, None)
-            if value is None or option in sides.SHARED:
-                continue
-            if action.nargs != 0:
-                yield from (f"{option}={one}" for one in (value if isinstance(value, list) else [value]))
-            elif value == action.const:
-                yield option

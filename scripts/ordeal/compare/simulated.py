@@ -1,5 +1,6 @@
 """Compares two builds or mutations of Ordeal's broker by simulations, which take a fraction of a second each."""
 
+import argparse
 import dataclasses
 import functools
 import shlex
@@ -10,6 +11,7 @@ from ordeal import paths, targets
 from ordeal.campaign.documents import Row
 from ordeal.campaign.jobs import Job, Site
 from ordeal.campaign.runner import Runner
+from ordeal.compare import run_options
 from ordeal.compare.comparison import Comparison, Outcome
 from ordeal.errors import PASS, USAGE, VIOLATION, OrdealError
 from ordeal.simulation.jobs import Source
@@ -36,18 +38,17 @@ class Simulations:
         return Job(key, seed, functools.partial(_simulate, dataclasses.replace(self.source, seed=seed), key))
 
 
-def source_of(options: list[str]) -> Source | None:
+def source_of(given: argparse.Namespace) -> Source | None:
     """Returns None if the options of `ordeal run` have one that a simulation would not honor, or name a build without its simulator."""
-    words = [part for word in options for part in (word.split("=", 1) if word.startswith("--") else [word])]
     passed, command = list[str](), list[str]()
-    for option, value in zip(words[::2], [*words[1::2], ""], strict=False):
-        if option in ("--mutate", "--scenario"):
-            passed += [option, value]
-        elif option == "--broker-binary" and (simulator := _simulator_beside(Path(value))):
+    for _, flag, value in run_options.given_in(given):
+        if flag in ("--mutate", "--scenario") and value:
+            passed += [flag, value]
+        elif flag == "--broker-binary" and (simulator := _simulator_beside(Path(given.broker_binary))):
             command = [str(simulator)]
-        elif (option, value) != ("--target", targets.DEFAULT):
+        elif (flag, value) != ("--target", targets.DEFAULT):
             return None
-    return Source(passed if "--scenario" in passed else [*passed, "--small"], command=command).with_files()
+    return Source(passed if given.scenario else [*passed, "--small"], command=command).with_files()
 
 
 def _simulator_beside(broker: Path) -> Path | None:

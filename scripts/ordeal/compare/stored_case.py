@@ -1,20 +1,22 @@
 """Turns a failed trial or a hunt's finding into the options that both sides of a comparison share."""
 
-import re
+import argparse
 import shlex
+from collections.abc import Iterable
 from dataclasses import dataclass
 from pathlib import Path
 
 from ordeal import paths, runs
 from ordeal.arguments import without
 from ordeal.campaign import documents
+from ordeal.compare import run_options
 from ordeal.errors import usage
 from ordeal.hunt import case, drafts, reductions, symptoms
 from ordeal.situations.composed import IDLE
 from ordeal.situations.journal import read_events
 
 # The options of one group choose one thing together, so naming one of them replaces all.
-GROUPS = ({"--target", "--kafka-version", "--kafka-home", "--broker-binary", "--mutate"}, {"--client", "--client-version", "--librdkafka"})
+GROUPS = ({"target", "kafka_version", "kafka_home", "broker_binary", "mutate"}, {"client", "client_version", "librdkafka"})
 
 
 @dataclass(frozen=True)
@@ -23,11 +25,11 @@ class StoredCase:
     properties: list[str]  # the one that the finding violates, unless it has none, like a crash
     options: list[str]
 
-    def options_beside(self, own: list[str]) -> list[str]:
+    def options_beside(self, sides: Iterable[argparse.Namespace]) -> list[str]:
         """Returns the case's options without those that the comparison's own replace. Those of either side count for both."""
-        given = {name for name, _ in _grouped(own)}
+        given = {one.subject for side in sides for one in run_options.given_in(side)}
         replaced = given.union(*(group for group in GROUPS if group & given))
-        return [word for name, words in _grouped(self.options) if name not in replaced for word in words]
+        return [str(one) for one in run_options.given_in(run_options.parse(self.options)) if one.subject not in replaced]
 
 
 def read(name: str, testbed: str | None) -> StoredCase:
@@ -53,14 +55,3 @@ def _locate(name: str) -> tuple[Path, str]:
         return runs.find(name), ""
     finding = documents.document(file, name=str, report=str)
     return runs.find(str((file.parent / finding["report"]).parent)), finding["name"]
-
-
-def _grouped(words: list[str]) -> list[tuple[str, list[str]]]:
-    """Returns each option with its values. Each key of `--set` counts as an option."""
-    options: list[list[str]] = []
-    for word in words:
-        if word.startswith("--") or not options:
-            options.append([])
-        options[-1].append(word)
-    parts = (re.split("[= ]", " ".join(option)) for option in options)
-    return [(" ".join(part[:2]) if part[0] == "--set" else part[0], option) for part, option in zip(parts, options, strict=True)]
