@@ -2,6 +2,7 @@
 
 import functools
 import io
+import itertools
 import math
 import os
 import random
@@ -14,8 +15,9 @@ from ordeal.campaign import availability
 from ordeal.compare import bisection, document, progress, run_options, sequential, sides, simulated
 from ordeal.compare.comparison import Comparison, Outcome, why_excluded
 from ordeal.compare.stored_case import StoredCase
-from ordeal.errors import OrdealError
+from ordeal.errors import HARNESS, PASS, USAGE, OrdealError
 from ordeal.reports import compare as reports
+from ordeal.simulation.jobs import Source
 from ordeal.targets.kafka import kafka_files, kafka_releases
 from ordeal.terminal import Terminal
 
@@ -290,3 +292,21 @@ def test_only_the_warnings_of_trials_are_shown_and_each_once():
     for _ in range(2):
         shown.warning("the variable BROKERS has the address kafka:9092")
     assert stream.getvalue() == "warning: the variable BROKERS has the address kafka:9092\n"
+
+
+def simulations(row_of):
+    """`row_of` returns the exit code and the violated properties for a side's label and a seed."""
+
+    def run(jobs, timed):
+        for job in jobs:
+            code, violated = row_of(job.key.split("-")[1], job.seed)
+            yield {"job": job.key, "seed": job.seed, "exit": code, "violated": violated, "sentence": "", "folder": ""}
+
+    both = (simulated.Simulations(label, label, Source([])) for label in "ab")
+    return simulated.compare(*both, range(100), SimpleNamespace(run=run, deadline=math.inf), 0.2)
+
+
+@pytest.mark.parametrize(("code", "pairs"), [(PASS, simulated.PAIRS_MAX), (HARNESS, 3), (USAGE, 3)])
+def test_slow_simulations_continue_unless_the_simulator_fails(monkeypatch, code, pairs):
+    monkeypatch.setattr(simulated, "time", SimpleNamespace(monotonic=itertools.count(step=3600).__next__))
+    assert len(simulations(lambda label, seed: (code if (label, seed) == ("b", 3) else PASS, [])).pairs) == pairs

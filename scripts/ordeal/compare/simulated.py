@@ -13,11 +13,10 @@ from ordeal.campaign.jobs import Job, Site
 from ordeal.campaign.runner import Runner
 from ordeal.compare import run_options
 from ordeal.compare.comparison import Comparison, Outcome
-from ordeal.errors import PASS, USAGE, VIOLATION, OrdealError
+from ordeal.errors import HARNESS, PASS, USAGE, VIOLATION, OrdealError
 from ordeal.simulation.jobs import Source
 
 PROGRAM = "ordeal-sim"
-LIMIT_S = 30
 PAIRS_MAX = 24
 
 
@@ -59,16 +58,17 @@ def _simulator_beside(broker: Path) -> Path | None:
 
 
 def compare(a: Simulations, b: Simulations, seeds: range, runner: Runner, resolution: float) -> Comparison:
-    comparison, deadline = Comparison(resolution, unit="simulation"), time.monotonic() + LIMIT_S
+    """Only the user's budget limits the time, so that equal seeds give the same result on any machine."""
+    comparison = Comparison(resolution, unit="simulation")
     for seed in seeds[:PAIRS_MAX]:
         jobs = [side.job(seed) for side in (a, b)]
         rows = {row["job"]: row for row in runner.run(jobs, timed=False)}
         of_a, of_b = (rows[job.key] for job in jobs)
-        if USAGE in (of_a["exit"], of_b["exit"]):
+        if {USAGE, HARNESS} & {of_a["exit"], of_b["exit"]}:  # a simulator that hangs would take minutes per seed
             break
         names = frozenset(of_a["violated"] + of_b["violated"])
         comparison.pairs.append((_outcome(of_a, names), _outcome(of_b, names)))
-        if is_decided(comparison) or time.monotonic() > min(deadline, runner.deadline):
+        if is_decided(comparison) or time.monotonic() > runner.deadline:
             break
     return comparison
 
