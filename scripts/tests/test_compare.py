@@ -13,9 +13,9 @@ import pytest
 
 from ordeal.campaign import availability
 from ordeal.compare import bisection, document, progress, run_options, sequential, sides, simulated
-from ordeal.compare.comparison import Comparison, Outcome, why_excluded
+from ordeal.compare.comparison import ANY_SHARE, Comparison, Outcome, why_excluded
 from ordeal.compare.stored_case import StoredCase
-from ordeal.errors import HARNESS, PASS, USAGE, OrdealError
+from ordeal.errors import HARNESS, PASS, USAGE, VIOLATION, OrdealError
 from ordeal.reports import compare as reports
 from ordeal.simulation.jobs import Source
 from ordeal.targets.kafka import kafka_files, kafka_releases
@@ -310,3 +310,11 @@ def simulations(row_of):
 def test_slow_simulations_continue_unless_the_simulator_fails(monkeypatch, code, pairs):
     monkeypatch.setattr(simulated, "time", SimpleNamespace(monotonic=itertools.count(step=3600).__next__))
     assert len(simulations(lambda label, seed: (code if (label, seed) == ("b", 3) else PASS, [])).pairs) == pairs
+
+
+def test_the_p_value_of_a_simulated_property_counts_every_pair_and_every_property():
+    comparison = simulations(lambda label, seed: (VIOLATION, ["LogMatching", *["lost-write"] * (label == "a" and seed > 1)]))
+    checked, found = comparison.pairs[0][0].checked, comparison.difference()
+    uncorrected = sequential.p_value((a.shows("lost-write"), False) for a, _ in comparison.pairs)
+    assert {"torn-transaction", "StrongIsr"} <= checked
+    assert found.p == pytest.approx(uncorrected * len(checked) / (1 - ANY_SHARE))

@@ -147,7 +147,7 @@ class Campaign:
         both = simulated.Simulations(a, "a", of_a), simulated.Simulations(b, "b", of_b)
         seeds = range(self._first_seed, self._first_seed + self._arguments.trials)
         comparison = simulated.compare(*both, seeds, self.runner, self._arguments.resolution / 100)
-        if simulated.is_decided(comparison):
+        if comparison.difference():  # equal results decide nothing, because the simulator replaces part of the broker
             found = self.describe(comparison, *both)
             return found | {"notes": [*found["notes"], "Simulations decided this. For trials on real processes, name a --testbed."]}
         if comparison.pairs:

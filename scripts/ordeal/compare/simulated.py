@@ -13,7 +13,9 @@ from ordeal.campaign.jobs import Job, Site
 from ordeal.campaign.runner import Runner
 from ordeal.compare import run_options
 from ordeal.compare.comparison import Comparison, Outcome
+from ordeal.config import catalog
 from ordeal.errors import HARNESS, PASS, USAGE, VIOLATION, OrdealError
+from ordeal.reports.invariants import TITLES as INVARIANTS
 from ordeal.simulation.jobs import Source
 
 PROGRAM = "ordeal-sim"
@@ -59,26 +61,22 @@ def _simulator_beside(broker: Path) -> Path | None:
 
 def compare(a: Simulations, b: Simulations, seeds: range, runner: Runner, resolution: float) -> Comparison:
     """Only the user's budget limits the time, so that equal seeds give the same result on any machine."""
-    comparison = Comparison(resolution, unit="simulation")
+    comparison, checked = Comparison(resolution, unit="simulation"), _properties()
     for seed in seeds[:PAIRS_MAX]:
         jobs = [side.job(seed) for side in (a, b)]
         rows = {row["job"]: row for row in runner.run(jobs, timed=False)}
         of_a, of_b = (rows[job.key] for job in jobs)
         if {USAGE, HARNESS} & {of_a["exit"], of_b["exit"]}:  # a simulator that hangs would take minutes per seed
             break
-        names = frozenset(of_a["violated"] + of_b["violated"])
-        comparison.pairs.append((_outcome(of_a, names), _outcome(of_b, names)))
-        if is_decided(comparison) or time.monotonic() > runner.deadline:
+        comparison.pairs.append((_outcome(of_a, checked), _outcome(of_b, checked)))
+        if comparison.difference() or time.monotonic() > runner.deadline:
             break
     return comparison
 
 
-def is_decided(comparison: Comparison) -> bool:
-    """Equal results decide nothing, because the simulator replaces part of the broker.
-
-    Only the test of any violation counts. Those of single properties are corrected only for the properties that were violated.
-    """
-    return comparison.findings()[0].clear
+def _properties() -> frozenset[str]:
+    """A simulation reports only what it has violated, so the p-values are corrected for everything that it can violate."""
+    return frozenset({*INVARIANTS, *(name for _, name, _ in catalog.printed_table("ordeal-check", "--properties"))})
 
 
 def _simulate(source: Source, key: str, site: Site) -> Row:
@@ -93,4 +91,5 @@ def _simulate(source: Source, key: str, site: Site) -> Row:
 def _outcome(row: Row, checked: frozenset[str]) -> Outcome:
     undecided = row["exit"] != PASS and not row["violated"]
     excluded = row["sentence"] if undecided else ""
-    return Outcome(row["seed"], frozenset(row["violated"]), checked, excluded, undecided, directory=row["folder"])
+    violated = frozenset(row["violated"])  # another build may have further properties
+    return Outcome(row["seed"], violated, checked | violated, excluded, undecided, directory=row["folder"])
