@@ -318,3 +318,18 @@ def test_the_p_value_of_a_simulated_property_counts_every_pair_and_every_propert
     uncorrected = sequential.p_value((a.shows("lost-write"), False) for a, _ in comparison.pairs)
     assert {"torn-transaction", "StrongIsr"} <= checked
     assert found.p == pytest.approx(uncorrected * len(checked) / (1 - ANY_SHARE))
+
+
+@pytest.mark.parametrize(
+    ("trial", "code", "conclusion"),
+    [
+        (always(), 0, "B fixes lost-write."),
+        (always("duplicate"), 1, "B violated duplicate in a trial on real processes. In the simulations: B fixes lost-write."),
+        (always(excluded="n1 crashed", undecided=True), 125, "B had a trial on real processes that does not count: n1 crashed. In"),
+        (always(excluded="too few faults took effect"), 125, "B had a trial on real processes that does not count: too few"),
+    ],
+)
+def test_the_trial_of_b_gives_the_exit_code_after_simulations(trial, code, conclusion):
+    comparison = simulations(lambda label, _: (VIOLATION, ["lost-write"]) if label == "a" else (PASS, []))
+    found = document.with_trial(document.describe(comparison, *[simulated.Simulations("", "", Source([]))] * 2), trial(1))
+    assert found["exit"] == code and found["conclusion"].startswith(conclusion)

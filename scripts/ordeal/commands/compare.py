@@ -35,5 +35,5 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
     trials = campaign.Campaign("compare", [arguments.a, arguments.b], arguments, terminal)
     a, b = trials.series(arguments.a, "a"), trials.series(arguments.b, "b")
     with trials.runner:
-        found = trials.simulate(arguments.a, arguments.b) or trials.describe(trials.compare(a, b), a, b)
+        found = trials.simulate(a, b) or trials.describe(trials.compare(a, b), a, b)
     return trials.conclude(found)

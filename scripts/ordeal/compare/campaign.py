@@ -17,7 +17,7 @@ from ordeal.compare import document, progress, run_options, sides, simulated, st
 from ordeal.compare.comparison import UNTESTABLE, Comparison, Outcome
 from ordeal.compare.series import Series
 from ordeal.config.spec import Spec
-from ordeal.errors import HARNESS, INTERRUPTED, VIOLATION, OrdealError, usage
+from ordeal.errors import HARNESS, INTERRUPTED, PASS, VIOLATION, OrdealError, usage
 from ordeal.terminal import Terminal, count
 from ordeal.toolchain import build
 from ordeal.trial import options
@@ -138,22 +138,29 @@ class Campaign:
                 yield due
                 due += 1
 
-    def simulate(self, a: str, b: str) -> dict[str, Any] | None:
+    def simulate(self, a: Series, b: Series) -> dict[str, Any] | None:
         """Returns the result if both sides can be simulated, and that shows a difference."""
-        of_a, of_b = (simulated.source_of(self._given[side]) for side in (a, b))
+        of_a, of_b = (simulated.source_of(self._given[side.title]) for side in (a, b))
         if not of_a or not of_b or of_a == of_b or self._properties or self._arguments.cluster:
             return None
         build.ensure(self._terminal, [simulated.PROGRAM])
-        both = simulated.Simulations(a, "a", of_a), simulated.Simulations(b, "b", of_b)
+        both = simulated.Simulations(a.title, a.label, of_a), simulated.Simulations(b.title, b.label, of_b)
         seeds = range(self._first_seed, self._first_seed + self._arguments.trials)
         comparison = simulated.compare(*both, seeds, self.runner, self._arguments.resolution / 100)
         if comparison.difference():  # equal results decide nothing, because the simulator replaces part of the broker
             found = self.describe(comparison, *both)
-            return found | {"notes": [*found["notes"], "Simulations decided this. For trials on real processes, name a --testbed."]}
+            found["notes"].append("Simulations decided this. To compare trials on real processes, name a --testbed.")
+            return document.with_trial(found, self._one_trial(b)) if found["exit"] == PASS else found
         if comparison.pairs:
             self._terminal.phase("simulate", f"{count(len(comparison.pairs), 'pair')} showed no clear difference, so trials follow")
         self._failed_simulation = next((one for _, one in comparison.pairs if one.violated), None)
         return None
+
+    def _one_trial(self, side: Series) -> Outcome:
+        """The exit code 0 requires a trial, so this one runs even if the budget is spent."""
+        self._terminal.phase("trial", "B passed its simulations, so one trial of it follows on real processes")
+        list(self.runner.run([side.job(self._first_seed)], trials=True, timed=False))
+        return side(self._first_seed)
 
     def compare(self, a: Series, b: Series) -> Comparison:
         from ordeal.reports.compare import write_all  # --help must work before Jinja is installed

@@ -7,9 +7,10 @@ from typing import Any
 
 from ordeal.campaign import availability
 from ordeal.compare import sequential
-from ordeal.compare.comparison import ANY, Comparison, Finding, Outcome, why_excluded
+from ordeal.compare.comparison import ANY, UNTESTABLE, Comparison, Finding, Outcome, why_excluded
 from ordeal.compare.series import Series
 from ordeal.compare.simulated import Simulations
+from ordeal.errors import PASS, VIOLATION
 from ordeal.terminal import count
 
 Side = Series | Simulations
@@ -33,6 +34,18 @@ def describe(comparison: Comparison, a: Side, b: Side) -> dict[str, Any]:
             {"seed": pair[0].seed, "excluded": why_excluded(pair), "A": _trial(pair[0]), "B": _trial(pair[1])} for pair in comparison.pairs
         ],
     }
+
+
+def with_trial(found: dict[str, Any], trial: Outcome) -> dict[str, Any]:
+    """Adds the trial of B that follows if B has passed all simulations."""
+    code, text = PASS, "passed a trial on real processes"
+    if trial.violated:
+        code, text = VIOLATION, f"violated {', '.join(sorted(trial.violated))} in a trial on real processes"
+    elif trial.excluded:
+        code, text = UNTESTABLE, f"had a trial on real processes that does not count: {trial.excluded}"
+    prefix = "" if code == PASS else f"B {text}. In the simulations: "
+    notes = [f"B {text}. It is in {trial.directory}.", *found["notes"]]
+    return found | {"exit": code, "conclusion": prefix + found["conclusion"], "notes": notes, "trial_of_b": _trial(trial)}
 
 
 def conclusion(comparison: Comparison) -> str:

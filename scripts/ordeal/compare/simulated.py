@@ -53,7 +53,7 @@ def source_of(given: argparse.Namespace) -> Source | None:
 
 
 def _simulator_beside(broker: Path) -> Path | None:
-    """An older simulator may lack the change that is tested."""
+    """An older simulator may lack the change that is tested. A newer one may too: neither program records its sources."""
     simulator = broker.with_name(PROGRAM)
     is_of_build = broker.name == "ordeal-broker" and simulator.is_file() and simulator.stat().st_mtime >= broker.stat().st_mtime
     return simulator if is_of_build else None

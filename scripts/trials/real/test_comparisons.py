@@ -21,6 +21,14 @@ def run(runs, *arguments):
     return found
 
 
+def build_with_bug_in(program, directory):
+    """Returns the broker of that build."""
+    for name, options in (("ordeal-broker", f"--set ordeal.mutations={BUG}"), ("ordeal-sim", FAULTY)):
+        (directory / name).write_text(f'#!/bin/sh\nexec {paths.binary(name)} "$@" {options * (name == program)}\n')
+        (directory / name).chmod(0o755)
+    return str(directory / "ordeal-broker")
+
+
 @pytest.mark.long
 def test_two_binaries_get_the_same_faults(tmp_path):
     binary = tmp_path / "other build"
@@ -46,6 +54,14 @@ def test_simulations_decide_between_two_mutations(tmp_path, order, code, conclus
     found = run(tmp_path, "compare", *[f"--mutate {bug}", "default"][::order], "--scenario", bug, "--seed", "1")
     assert (found["unit"], found["exit"]) == ("simulation", code), found
     assert found["conclusion"].startswith(conclusion) and "lost-write" in found["conclusion"]
+    trials = [json.loads(file.read_text())["world"] for file in Path(found["directory"]).glob("b-*/trial.json")]
+    assert trials == ["real"] * (code == 0)
+
+
+@pytest.mark.long
+def test_a_bug_that_only_the_real_broker_of_b_has_fails_although_simulations_decide_for_b(tmp_path):
+    found = run(tmp_path, "compare", FAULTY, build_with_bug_in("ordeal-broker", tmp_path), "--scenario", BUG)
+    assert (found["exit"], found["unit"], found["result"]) == (1, "simulation", "better") and found["trial_of_b"]["violated"], found
 
 
 @pytest.mark.long
@@ -86,10 +102,7 @@ def test_bisect_finds_the_first_fixed_build(tmp_path):
 @pytest.mark.long
 def test_a_failed_simulation_of_b_counts_even_if_its_trials_pass(tmp_path):
     """B's simulator has a bug that its broker lacks, and one pair cannot decide."""
-    for name, options in (("ordeal-broker", ""), ("ordeal-sim", FAULTY)):
-        (tmp_path / name).write_text(f'#!/bin/sh\nexec {paths.binary(name)} "$@" {options}\n')
-        (tmp_path / name).chmod(0o755)
-    found = run(tmp_path, "compare", "default", str(tmp_path / "ordeal-broker"), "--scenario", BUG, "--trials", "1")
+    found = run(tmp_path, "compare", "default", build_with_bug_in("ordeal-sim", tmp_path), "--scenario", BUG, "--trials", "1")
     assert (found["exit"], found["unit"], found["sides"]["B"]["failed"]) == (1, "trial", 0), found
     assert found["conclusion"].startswith("B failed a simulation.")
 
