@@ -1,4 +1,4 @@
-"""KAFKA-20734 explains an anomaly of a pipeline or of its offsets only for the transaction whose marker was skipped."""
+"""KAFKA-20734 explains an anomaly of the history only for the transaction whose marker was skipped."""
 
 import json
 from datetime import UTC, datetime
@@ -28,6 +28,14 @@ def transaction(at_s, first, process=1):
     yield row(at_s + 3, "read", offset=first + 10, **place)
 
 
+def sender(at_s, value, outcome="ok"):
+    """Its record has a response only after the commit has been requested, two seconds after the start."""
+    yield row(at_s, "txn_begin", process=2)
+    yield row(at_s, "send", "invoke", 2, value=value)
+    yield row(at_s + 1, "txn_commit", "invoke", 2)
+    yield row(at_s + 2, "send", outcome, 2, value=value)
+
+
 HISTORY = [
     row(0, "txn_init", "invoke", transactional_id="a"),
     row(1, "txn_init"),
@@ -36,6 +44,10 @@ HISTORY = [
     *transaction(40, 20),
     row(59, "txn_init", "invoke", 2, transactional_id="a"),
     row(60, "txn_init", process=2),
+    *sender(70, 1),
+    *sender(80, 2),
+    *sender(90, 3, "fail"),
+    *sender(100, 4),
     row(0, "txn_init", "invoke", 3, transactional_id="b"),
     *transaction(25, 30, 3),
 ]
@@ -54,6 +66,7 @@ def verdict_of(run, monkeypatch, skipped_s, violated="input-processed-twice", fu
     (run / "faults.jsonl").write_text(json.dumps({"event": "nemesis.start", "t": MONOTONIC_S * 10**9}) + "\n")
     monkeypatch.setattr(transactions, "exported", lambda _: iter(HISTORY))
     operations = [{"function": function, "topic": "t", "partition": 0, "offset": offset}]
+    operations += [{"function": "send", "value": value} for value in given.get("values", ())]
     operations += [{"function": "audit", "topic": "out", "partition": 0, "offset": 15, "producer": {"id": 5}}]
     violation = {"property": violated, "status": "violated", "title": "", "story": [], "operations": operations, "staged_by": ["a"]}
     properties = [{"name": violated, "status": "violated", "violated": 1, "why": ""}]
@@ -93,6 +106,29 @@ def test_a_skipped_marker_explains_only_the_inputs_of_its_transaction(tmp_path, 
 )
 def test_a_rewind_or_a_skip_must_concern_the_offsets_of_that_transaction(tmp_path, monkeypatch, violated, function, inside, outside):
     assert [verdict_of(tmp_path, monkeypatch, 30, violated, function, offset) for offset in (inside, outside)] == ["pass", "fail"]
+
+
+@pytest.mark.parametrize("violated", ["torn-transaction", "fused-transactions", "lost-commit"])
+@pytest.mark.parametrize(
+    ("values", "partition", "skipped_s", "verdict"),
+    [
+        ([1], "out-0", 69.7, "fail"),
+        ([1], "out-0", 69.8, "pass"),
+        ([1], "out-0", 82.2, "pass"),  # a record of the next transaction was acknowledged at 82 s
+        ([1], "out-0", 82.3, "fail"),
+        ([1], "out-1", 75, "fail"),
+        ([2], "out-0", 75, "fail"),
+        ([2], "out-0", 102.2, "pass"),  # a failed send does not show that the coordinator has moved on
+        ([2], "out-0", 102.3, "fail"),
+        ([2, 1], "out-0", 75, "pass"),
+        ([2, 1], "out-0", 85, "fail"),  # the marker of the second transaction cannot have fused it with the first
+        ([5], "out-0", 75, "fail"),  # no transaction of that id has sent it
+    ],
+)
+def test_a_skipped_marker_explains_only_the_records_of_its_transaction(
+    tmp_path, monkeypatch, violated, values, partition, skipped_s, verdict
+):
+    assert verdict_of(tmp_path, monkeypatch, skipped_s, violated, "read", values=values, partition=partition) == verdict
 
 
 @pytest.mark.parametrize(

@@ -45,7 +45,7 @@ class Finding:
     responders: list[int] = field(default_factory=list)  # the brokers that have accepted writes or fetches of that partition
     producer_ids: list[int] = field(default_factory=list)  # of the affected records
     staged_by: list[str] = field(default_factory=list)  # the transactional ids of the affected offset commits
-    transactions: Sequence[Span] = ()  # of the history, which have processed the affected inputs or staged the offsets; not stored
+    transactions: Sequence[Span] = ()  # of the history, whose missing marker could have caused it; not stored
     prefix: str = ""  # of the topics, groups and transactional ids that were in use
     steps: list[str] = field(default_factory=list)
     step_times: list[int] = field(default_factory=list)

@@ -9,7 +9,8 @@ from ordeal.defects.kafka_logs import CommittedTruncation, DeletedSnapshot, Kafk
 NEWEST = "4.4.0"  # nothing is on record for a later release
 OLDEST = "0.11.0.0"
 Evidence = Callable[[Finding, KafkaLogs], bool]
-OF_MARKERS = ("hanging-transaction", "fused-transactions", "aborted-transaction-read", "lost-commit", "torn-transaction")
+OF_TRANSACTION_RECORDS = ("fused-transactions", "lost-commit", "torn-transaction")
+OF_MARKERS = ("hanging-transaction", "aborted-transaction-read", *OF_TRANSACTION_RECORDS)
 OF_PIPELINE = ("input-skipped", "input-processed-twice", "output-without-commit", "commit-without-output")
 OF_POSITIONS = ("committed-offset-regression", "nonmonotonic-poll", "poll-skip")
 OF_TRANSACTION_INPUTS = (*OF_PIPELINE, *OF_POSITIONS)
@@ -46,7 +47,7 @@ def _lacks_marker(finding: Finding, logs: KafkaLogs) -> bool:
     for skipped in logs.before(finding, SkippedMarker):
         name, is_there = skipped.transactional_id, skipped.partition in finding.offsets
         is_own = name in own or bool(finding.prefix and name.startswith(finding.prefix))
-        if finding.property in OF_TRANSACTION_INPUTS and not finding.situation:  # a situation has ids of its own
+        if finding.property in (*OF_TRANSACTION_INPUTS, *OF_TRANSACTION_RECORDS) and not finding.situation:  # a situation has its own ids
             is_own &= any(one.transactional_id == name and skipped.time and one.contains(skipped.time) for one in finding.transactions)
         affects_offsets = skipped.partition.startswith("__consumer_offsets/") and finding.property in OF_TRANSACTION_INPUTS
         affects_records = finding.property not in OF_POSITIONS and (is_there or not finding.offsets)
@@ -111,8 +112,9 @@ _DEFECTS = (
         _lacks_marker,
         "a coordinator has logged that it skipped a marker, for that partition and for a transactional id of the violation; "
         "for committed offsets, the partition is one of `__consumer_offsets`; "
-        "for a pipeline or for offsets, it was logged between the start of a transaction that processed that input or staged that "
-        "offset and the next staged offset or initialization of its id; "
+        "for a pipeline, offsets, or a lost, torn or fused transaction, it was logged between the start of the affected transaction "
+        "(the first of two fused ones) and the next initialization of its id, or the first write or offset that was acknowledged to a "
+        "later transaction of that id; "
         "a probe's violation names no partition, and a hanging transaction needs no id",
     ),
     Defect(

@@ -50,41 +50,51 @@ class Transactions:
         self._clock = _clock(run, trial) if transactional_ids else None
         self._is_read = False
         self._by_place: dict[tuple[bool, str, int, int], list[_Transaction]] = defaultdict(list)
+        self._by_value: dict[int, _Transaction] = {}
         # A coordinator serves the next transaction or owner of an id only after it has dealt with the earlier markers.
-        self._served: dict[str, list[tuple[int, int]]] = defaultdict(list)  # by id: when such a successor began, and was served
+        self._served: dict[str, dict[int, int]] = defaultdict(dict)  # by id and by the start of such a successor: when it was first served
 
     def concerned(self, operations: Iterable[Row]) -> list[Span]:
         """Returns the transactions that have processed an input of a witness, or have staged one of its offsets."""
-        if not self._clock:
-            return []
-        if not self._is_read:
-            self._is_read = True
-            self._read(exported(self._run))
-        offset_s, slack_s, zone = self._clock
+        self._read_once()
         places = (_place(one["function"], one) for one in operations if one.get("function") in (*OF_INPUTS, *OF_OFFSETS))
-        spans = []
-        for one in (one for place in places for one in self._by_place.get(place, ())):
-            ended_ns = min((served for began, served in self._served[one.transactional_id] if began > one.began_ns), default=math.inf)
-            spans.append(Span(one.transactional_id, offset_s + one.began_ns / 1e9 - slack_s, offset_s + ended_ns / 1e9 + slack_s, zone))
-        return spans
+        return [self._span(one) for place in places for one in self._by_place.get(place, ())]
 
-    def _read(self, rows: Iterable[Row]) -> None:
+    def first_sender(self, operations: Iterable[Row]) -> list[Span]:
+        """Returns the earliest transaction that has sent a record of a witness, if any. A later one's marker cannot fuse the two."""
+        self._read_once()
+        senders = (self._by_value.get(one["value"]) for one in operations if one.get("function") == "send")
+        return [self._span(one) for one in sorted(filter(None, senders), key=lambda one: one.began_ns)[:1]]
+
+    def _span(self, one: _Transaction) -> Span:
+        assert self._clock
+        offset_s, slack_s, zone = self._clock
+        ended_ns = min((served for began, served in self._served[one.transactional_id].items() if began > one.began_ns), default=math.inf)
+        return Span(one.transactional_id, offset_s + one.began_ns / 1e9 - slack_s, offset_s + ended_ns / 1e9 + slack_s, zone)
+
+    def _read_once(self) -> None:
+        if self._is_read or not self._clock:
+            return
+        self._is_read = True
         ids: dict[int, str] = {}  # by process
         ongoing: dict[int, _Transaction] = {}
-        for row in rows:
+        for row in exported(self._run):
             function, process, is_ok = row.get("f"), row.get("p", -1), row.get("type") == "ok"
             if function == "txn_init" and row.get("transactional_id") in self._ids:
                 ids[process] = row["transactional_id"]
             if process not in ids:
                 continue
             if function == "txn_init" and is_ok:
-                self._served[ids[process]].append((row["t"], row["t"]))
+                self._served[ids[process]][row["t"]] = row["t"]
             elif function == "txn_begin":
                 ongoing[process] = _Transaction(ids[process], row["t"])
             elif function in ("txn_commit", "txn_abort"):
                 ongoing.pop(process, None)
-            elif (one := ongoing.get(process)) and function == "offset_commit" and is_ok:
-                self._served[one.transactional_id].append((one.began_ns, row["t"]))
+            elif is_ok and function in ("send", "offset_commit"):  # a send may complete after the commit has been requested
+                if one := self._by_value.get(row["value"]) if function == "send" else ongoing.get(process):
+                    self._served[one.transactional_id].setdefault(one.began_ns, row["t"])
+            elif (one := ongoing.get(process)) and function == "send":
+                self._by_value.setdefault(row["value"], one)
             elif one and function in ("made_of", "read", "offset_commit"):
                 self._by_place[_place(function, row)].append(one)
 

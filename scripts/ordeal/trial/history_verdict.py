@@ -5,8 +5,8 @@ from collections.abc import Callable
 
 from ordeal.defects.explanation import Explainer, Explanation
 from ordeal.defects.finding import Circumstance, Finding
-from ordeal.defects.table import OF_TRANSACTION_INPUTS
-from ordeal.defects.transactions import Transactions
+from ordeal.defects.table import OF_TRANSACTION_INPUTS, OF_TRANSACTION_RECORDS
+from ordeal.defects.transactions import Span, Transactions
 from ordeal.trial.verdict_builder import Row, VerdictBuilder
 
 OF_ONE_OFFSET = ("lost-write", "vanished-read", "inconsistent-offsets")  # the log has another record there, or none
@@ -58,6 +58,12 @@ def _finding(violation: Row, times: tuple[int, int], transactions: Transactions)
         offsets=dict(offsets),
         producer_ids=sorted({one["producer"]["id"] for one in violation["operations"] if "producer" in one}),
         staged_by=violation.get("staged_by", []),
-        transactions=transactions.concerned(violation["operations"]) if violation["property"] in OF_TRANSACTION_INPUTS else (),
+        transactions=_affected(violation, transactions),
         steps=violation["story"],
     )
+
+
+def _affected(violation: Row, transactions: Transactions) -> list[Span]:
+    if violation["property"] in OF_TRANSACTION_RECORDS:
+        return transactions.first_sender(violation["operations"])
+    return transactions.concerned(violation["operations"]) if violation["property"] in OF_TRANSACTION_INPUTS else []
