@@ -31,6 +31,15 @@ int fdatasync(int fd) {
 """
 
 
+def slow_disk(directory):
+    """Returns a file and a library to preload, which delays each fdatasync while that file exists."""
+    switch, library = directory / "slow", directory / "slow.so"
+    subprocess.run(
+        ["cc", "-shared", "-fPIC", f'-DSWITCH="{switch}"', "-o", library, "-x", "c", "-"], input=SLOW_DISK, text=True, check=True
+    )
+    return switch, library
+
+
 @contextlib.contextmanager
 def healthy(settings=REQUIRED):
     with Broker(1, settings=settings) as broker:
@@ -133,10 +142,7 @@ def test_a_seed_gives_the_same_rounds(tmp_path):
 @pytest.mark.long
 @pytest.mark.cpus(2)
 def test_a_disk_that_becomes_slow_is_no_stall(tmp_path):
-    switch, library = tmp_path / "slow", tmp_path / "slow.so"
-    subprocess.run(
-        ["cc", "-shared", "-fPIC", f'-DSWITCH="{switch}"', "-o", library, "-x", "c", "-"], input=SLOW_DISK, text=True, check=True
-    )
+    switch, library = slow_disk(tmp_path)
     (tmp_path / "p.yaml").write_text("situations: [replication]\nworkload: {rate: 100}")
     argv = command("run", "--plan", str(tmp_path / "p.yaml"), "--time", "20s")
     with subprocess.Popen(argv, env=environment(tmp_path, LD_PRELOAD=str(library)), stdout=subprocess.PIPE, text=True) as trial:
@@ -145,3 +151,11 @@ def test_a_disk_that_becomes_slow_is_no_stall(tmp_path):
                 switch.touch()
     assert switch.exists() and trial.returncode == 0, verdict(tmp_path)["sentence"]
     assert json.loads((tmp_path / "latest" / "trial.json").read_text())["pace"]["slowdown"] > 1
+
+
+@pytest.mark.long
+def test_an_application_is_not_blamed_for_a_warm_up_on_a_slow_machine(tmp_path):
+    switch, library = slow_disk(tmp_path)
+    switch.touch()
+    done = ordeal(tmp_path, "run", "--app", "sleep 100", "--app-set", "start_timeout_s=10", "--nodes", "1", LD_PRELOAD=str(library))
+    assert done.returncode == 2 and "this machine was slow" in done.stderr, told(done)

@@ -32,6 +32,7 @@ from ordeal.app.running.liveness import Liveness
 from ordeal.app.running.pacing import FIRST_RATE, Pacer
 from ordeal.app.running.progress import Progress
 from ordeal.app.running.recovery import Recovery
+from ordeal.app.running.start_timeout import StartTimeout
 from ordeal.app.running.step_runner import StepRunner, doubts_of
 from ordeal.app.running.topic_feed import TopicFeed
 from ordeal.app.running.warmup import Silent, Warmup
@@ -42,6 +43,7 @@ from ordeal.errors import USAGE, OrdealError, usage
 from ordeal.kafka import admin
 from ordeal.layout import CLIENT_PORT
 from ordeal.monitoring.monitor import Monitor
+from ordeal.pace import Pace, notes_of
 from ordeal.tail import Tail
 from ordeal.targets.base import Target
 from ordeal.terminal import Terminal, count, seconds
@@ -94,6 +96,7 @@ class AppPhases:
         self._recovery: Recovery | None = None
         self._calm: CalmPeriod | None = None
         self._liveness = Liveness(self.processes)
+        self._pace = Pace()  # it measures only the warm-up
         monitor.observers.append(self)
 
     def compare_with(self, baseline: Baseline) -> None:
@@ -136,6 +139,7 @@ class AppPhases:
         return [*self.clocks.not_covered(), *self._untested]
 
     def close(self) -> None:
+        self._pace.close()
         if self._feeder:
             self._feeder.close()
         if self._recovery:
@@ -192,6 +196,7 @@ class AppPhases:
 
     def begin(self) -> None:
         """Returns when the application is processing records and all settings needed to check it are known."""
+        self._pace.start(self.directory)
         self.processes.start_services()
         self.logs.decoder = self.app.decoder()
         self.feed.keep_ahead(0)
@@ -205,15 +210,15 @@ class AppPhases:
             self._feeder = Feeder(self.instances, self.collector.sent, self.processes.dialer().dial)
         began, connections = time.monotonic(), startup.Connections(port for _, port in admin.endpoints(self.instances.bootstrap))
         pacer = Pacer(self.app, began) if is_paced else None
-        deadline, progress = began + self.app.start_s, (False, False)
+        timeout, progress = StartTimeout(self._pace, self.app.start_s), (False, False)
 
         def works() -> bool:
-            nonlocal deadline, progress
+            nonlocal progress
             # Topics are read independently, so a commit can be seen before the output that preceded it.
             before, progress = progress, (self.logs.count(self.app.output_topics) > 0, bool(self.logs.commits))
             if progress != before:
-                deadline = max(deadline, time.monotonic() + self.app.start_s / 3)  # a slow start must leave time to observe it
-            last = time.monotonic() > deadline
+                timeout.leave_at_least(self.app.start_s / 3)  # a slow start must leave time to observe it
+            last = timeout.has_expired()
             connections.observe(self._pids.values())
             try:
                 self._offsets.poll(self.logs)
@@ -238,7 +243,10 @@ class AppPhases:
             self.app.rate = min(self.app.rate, steps.RATE)
         self.feed.set_rate(self.app.rate)
         self.warmup.proposed += pacer.proposed if pacer else []
-        self._liveness.verify()
+        self._liveness.verify(self._pace)
+        self._pace.close()
+        for text in notes_of(self._pace.measurements()):
+            self.terminal.warning(text)
         self._prepare_recovery()
         if self.spec.faults and not self.app.oracle:  # a baseline has no inputs to spare
             self._calm = CalmPeriod(self.collector, self.logs, self._recovery, [one for one, many in self.exits.items() if many > 1])

@@ -8,7 +8,9 @@ from typing import Any
 from ordeal.app.declared.declaration import parse_probe
 from ordeal.app.running import http_requests
 from ordeal.app.running.app_processes import AppProcesses
+from ordeal.app.running.start_timeout import StartTimeout
 from ordeal.errors import usage
+from ordeal.pace import Pace
 from ordeal.terminal import count
 from ordeal.testbed.app_hosts import host_of, instance_on
 from ordeal.testbed.nemesis import exit_words
@@ -32,14 +34,14 @@ class Liveness:
         elif event.get("event") == "app.exit":
             self._grace.pop(instance_on(event["id"]), None)
 
-    def verify(self) -> None:
+    def verify(self, pace: Pace) -> None:
         """A probe that fails without faults would only keep restarting the application."""
         if not self._app.liveness:
             return
-        self._dial, deadline = self.processes.dialer().dial, time.monotonic() + max(PERIOD_S * FAILURES_MAX, self._app.start_s / 3)
+        self._dial, timeout = self.processes.dialer().dial, StartTimeout(pace, max(PERIOD_S * FAILURES_MAX, self._app.start_s / 3))
         for instance in range(1, self._app.instances + 1):
             while failure := self._failure(instance):
-                if time.monotonic() > deadline:
+                if timeout.has_expired():
                     raise usage(f"app.liveness: even without faults, the probe fails for instance {instance}: {failure}")
                 self.processes.monitor.sleep(PERIOD_S)
             self._grace[instance] = 0
