@@ -306,7 +306,7 @@ def simulations(row_of):
     return simulated.compare(*both, range(100), SimpleNamespace(run=run, deadline=math.inf), 0.2)
 
 
-@pytest.mark.parametrize(("code", "pairs"), [(PASS, simulated.PAIRS_MAX), (HARNESS, 3), (USAGE, 3)])
+@pytest.mark.parametrize(("code", "pairs"), [(PASS, simulated.PAIRS_MAX), (HARNESS, 4), (USAGE, 3)])
 def test_slow_simulations_continue_unless_the_simulator_fails(monkeypatch, code, pairs):
     monkeypatch.setattr(simulated, "time", SimpleNamespace(monotonic=itertools.count(step=3600).__next__))
     assert len(simulations(lambda label, seed: (code if (label, seed) == ("b", 3) else PASS, [])).pairs) == pairs

@@ -66,10 +66,11 @@ def compare(a: Simulations, b: Simulations, seeds: range, runner: Runner, resolu
         jobs = [side.job(seed) for side in (a, b)]
         rows = {row["job"]: row for row in runner.run(jobs, timed=False)}
         of_a, of_b = (rows[job.key] for job in jobs)
-        if {USAGE, HARNESS} & {of_a["exit"], of_b["exit"]}:  # a simulator that hangs would take minutes per seed
+        if USAGE in (exits := (of_a["exit"], of_b["exit"])):
             break
         comparison.pairs.append((_outcome(of_a, checked), _outcome(of_b, checked)))
-        if comparison.difference() or time.monotonic() > runner.deadline:
+        # A simulator that hangs would take minutes for each further seed.
+        if comparison.difference() or HARNESS in exits or time.monotonic() > runner.deadline:
             break
     return comparison
 
