@@ -2,6 +2,7 @@
 
 import functools
 import io
+import itertools
 import math
 import os
 import random
@@ -11,11 +12,12 @@ from xml.etree import ElementTree
 import pytest
 
 from ordeal.campaign import availability
-from ordeal.compare import bisection, document, progress, sequential, sides, simulated
-from ordeal.compare.comparison import Comparison, Outcome, why_excluded
+from ordeal.compare import bisection, document, progress, run_options, sequential, sides, simulated
+from ordeal.compare.comparison import ANY_SHARE, Comparison, Outcome, why_excluded
 from ordeal.compare.stored_case import StoredCase
-from ordeal.errors import OrdealError
+from ordeal.errors import HARNESS, PASS, USAGE, VIOLATION, OrdealError
 from ordeal.reports import compare as reports
+from ordeal.simulation.jobs import Source
 from ordeal.targets.kafka import kafka_files, kafka_releases
 from ordeal.terminal import Terminal
 
@@ -232,14 +234,34 @@ def test_the_estimate_is_exact_if_the_outcomes_repeat(a):
 )
 def test_what_a_side_names_is_removed_from_the_case(own, left):
     options = "--target kafka --kafka-version 4.4.0 --set a=1 --set=b=2 --acks=1 --cluster-defaults --plan p.yaml"
-    assert StoredCase("", [], options.split()).options_beside(own.split()) == left.split()
+    beside = StoredCase("", [], options.split()).options_beside([run_options.parse(own.split())])
+    assert run_options.parse(beside) == run_options.parse(left.split())
+
+
+def test_an_option_of_the_case_is_removed_in_any_spelling():
+    stored = StoredCase("", [], ["--brokers", "5", "--no-idempotence", "--rate", "9"])
+    assert stored.options_beside([run_options.parse(["--nodes=3"]), run_options.parse(["--idempotence"])]) == ["--rate=9"]
+
+
+@pytest.mark.parametrize(
+    "words",
+    [
+        ["--promise", "durable", "--guarantee", "ordered"],
+        ["--until-checked", "--acks", "-1", "--no-idempotence"],
+        ["--until-checked", "a,b", "--accept", "c,d", "--set", "e=f,g", "--set", "h=i"],
+        ["--app", "python3 a.py --flag", "--app-steps", "a,b", "--app-set", "keys=10"],
+    ],
+)
+def test_parsed_options_are_written_as_options_with_the_same_meaning(words):
+    given = run_options.parse(words)
+    assert run_options.parse(map(str, run_options.given_in(given))) == given
 
 
 @pytest.mark.parametrize(
     ("options", "simulated_as"),
     [
         ("", "--small"),
-        ("--scenario=s --target ordeal --mutate m", "--scenario s --mutate m"),
+        ("--scenario=s --target ordeal --mutate m", "--mutate m --scenario s"),
         ("--target kafka", None),
         ("--mutate m --testbed=loopback", None),
         ("--mutate m --set a=1", None),
@@ -248,22 +270,66 @@ def test_what_a_side_names_is_removed_from_the_case(own, left):
     ],
 )
 def test_only_options_that_a_simulation_honors_are_simulated(options, simulated_as):
-    source = simulated.source_of(options.split())
+    source = simulated.source_of(run_options.parse(options.split()))
     assert (source and " ".join(source.options)) == simulated_as
 
 
 def test_a_build_is_simulated_only_by_a_simulator_that_is_no_older(tmp_path):
     broker, simulator = tmp_path / "ordeal-broker", tmp_path / "ordeal-sim"
     broker.touch()
-    assert not simulated.source_of(["--broker-binary", str(broker)])
+    given = run_options.parse(["--broker-binary", str(broker)])
+    assert not simulated.source_of(given)
     simulator.touch()
-    assert simulated.source_of(["--broker-binary", str(broker)]).command == [str(simulator)]
+    assert simulated.source_of(given).command == [str(simulator)]
     os.utime(simulator, (0, 0))
-    assert not simulated.source_of(["--broker-binary", str(broker)])
+    assert not simulated.source_of(given)
 
 
 def test_only_the_warnings_of_trials_are_shown_and_each_once():
     shown = progress.LiveOnly(Terminal(stream := io.StringIO()))
     shown.phase("start", "3/3 brokers up")
-    shown.lines(["warning: the variable BROKERS has the address kafka:9092"] * 2)
+    shown.line("first: the application logged a warning: retrying")
+    for _ in range(2):
+        shown.warning("the variable BROKERS has the address kafka:9092")
     assert stream.getvalue() == "warning: the variable BROKERS has the address kafka:9092\n"
+
+
+def simulations(row_of):
+    """`row_of` returns the exit code and the violated properties for a side's label and a seed."""
+
+    def run(jobs, timed):
+        for job in jobs:
+            code, violated = row_of(job.key.split("-")[1], job.seed)
+            yield {"job": job.key, "seed": job.seed, "exit": code, "violated": violated, "sentence": "", "folder": ""}
+
+    both = (simulated.Simulations(label, label, Source([])) for label in "ab")
+    return simulated.compare(*both, range(100), SimpleNamespace(run=run, deadline=math.inf), 0.2)
+
+
+@pytest.mark.parametrize(("code", "pairs"), [(PASS, simulated.PAIRS_MAX), (HARNESS, 4), (USAGE, 3)])
+def test_slow_simulations_continue_unless_the_simulator_fails(monkeypatch, code, pairs):
+    monkeypatch.setattr(simulated, "time", SimpleNamespace(monotonic=itertools.count(step=3600).__next__))
+    assert len(simulations(lambda label, seed: (code if (label, seed) == ("b", 3) else PASS, [])).pairs) == pairs
+
+
+def test_the_p_value_of_a_simulated_property_counts_every_pair_and_every_property():
+    comparison = simulations(lambda label, seed: (VIOLATION, ["LogMatching", *["lost-write"] * (label == "a" and seed > 1)]))
+    checked, found = comparison.pairs[0][0].checked, comparison.difference()
+    uncorrected = sequential.p_value((a.shows("lost-write"), False) for a, _ in comparison.pairs)
+    assert {"torn-transaction", "StrongIsr"} <= checked
+    assert found.p == pytest.approx(uncorrected * len(checked) / (1 - ANY_SHARE))
+
+
+@pytest.mark.parametrize(
+    ("trial", "code", "conclusion"),
+    [
+        (always(), 0, "B fixes lost-write."),
+        (always("duplicate"), 1, "B violated duplicate in a trial on real processes. In the simulations: B fixes lost-write."),
+        (always(excluded="n1 crashed", undecided=True), 125, "B had a trial on real processes that does not count: n1 crashed. In"),
+        (always(excluded="too few faults took effect"), 125, "B had a trial on real processes that does not count: too few"),
+    ],
+)
+def test_the_trial_of_b_gives_the_exit_code_after_simulations(trial, code, conclusion):
+    comparison = simulations(lambda label, _: (VIOLATION, ["lost-write"]) if label == "a" else (PASS, []))
+    found = document.with_trial(document.describe(comparison, *[simulated.Simulations("", "", Source([]))] * 2), trial(1))
+    assert found["exit"] == code and found["conclusion"].startswith(conclusion)

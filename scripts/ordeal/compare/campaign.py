@@ -13,12 +13,11 @@ from typing import Any
 from ordeal import facts, paths, targets
 from ordeal.campaign import ledger, runner
 from ordeal.campaign.jobs import Job
-from ordeal.cli import Parser
-from ordeal.compare import document, progress, sides, simulated, stored_case
+from ordeal.compare import document, progress, run_options, sides, simulated, stored_case
 from ordeal.compare.comparison import UNTESTABLE, Comparison, Outcome
 from ordeal.compare.series import Series
 from ordeal.config.spec import Spec
-from ordeal.errors import HARNESS, INTERRUPTED, VIOLATION, OrdealError, usage
+from ordeal.errors import HARNESS, INTERRUPTED, PASS, VIOLATION, OrdealError, usage
 from ordeal.terminal import Terminal, count
 from ordeal.toolchain import build
 from ordeal.trial import options
@@ -64,18 +63,18 @@ class Campaign:
             raise usage(f"--trials must be 1 to {TRIALS_MAX}")
         if not 0 < arguments.resolution < 100:
             raise usage("--resolution must be above 0 and below 100")
-        self._arguments, self._terminal, self._parser = arguments, terminal, Parser(name, "", "")
-        options.add_run_options(self._parser)
+        self._arguments, self._terminal = arguments, terminal
         build.ensure(terminal)
         self._properties = arguments.property
         self._failed_simulation: Outcome | None = None  # of B, if trials had to follow
-        self._shared = list(self._common_options())
+        self._own = {side: sides.options_of(side) for side in every}
+        self._share([str(one) for one in run_options.given_in(arguments) if one.flag not in sides.SHARED])
         if arguments.case:
-            self._add_case(every)
+            self._add_case()
         self._sides = {side: self._resolve(side) for side in every}
-        if len({bool(spec.situations) for _, spec in self._sides.values()}) > 1 and not any(map(self._has_plan, every)):
+        if len({bool(spec.situations) for _, spec in self._sides.values()}) > 1 and not self._has_plan():
             terminal.line("not every side supports the default plan, so all use the plan mixed")
-            self._shared += ["--plan", "mixed"]
+            self._share([*self._shared, "--plan", "mixed"])
             self._sides = {side: self._resolve(side) for side in every}
         fingerprint = ledger.fingerprint_of_trials((spec for _, spec in self._sides.values()), runner.identity_of(arguments))
         for side in (every[0], every[-1]):
@@ -86,29 +85,28 @@ class Campaign:
         if all(spec.target in ("ordeal", "kafka") for _, spec in self._sides.values()):  # others may have to ask for consent
             self.runner.terminal_of_trials = progress.LiveOnly(terminal)
 
-    def _add_case(self, every: list[str]) -> None:
-        if any(map(self._has_plan, every)):
+    def _share(self, shared: list[str]) -> None:
+        """Sets the options that all sides have before their own."""
+        self._shared = shared
+        self._given = {side: run_options.parse([*shared, *own]) for side, own in self._own.items()}
+
+    def _add_case(self) -> None:
+        if self._has_plan():
             raise usage("--case brings its own faults", "leave out --plan and --scenario")
         case = stored_case.read(self._arguments.case, self._arguments.testbed)
-        own = [*self._shared, *(word for side in every for word in sides.options_of(side))]
-        self._shared[:0] = case.options_beside(own)
+        self._share([*case.options_beside(self._given.values()), *self._shared])
         self._properties = self._properties or case.properties
         self._terminal.phase("case", case.finding)
 
-    def _options(self, side: str) -> list[str]:
-        return [*self._shared, *sides.options_of(side)]
-
-    def _has_plan(self, side: str) -> bool:
-        given = self._parser.parse_args(self._options(side))
-        return bool(given.plan or given.scenario)
+    def _has_plan(self) -> bool:
+        return any(given.plan or given.scenario for given in self._given.values())
 
     def _resolve(self, side: str) -> tuple[str, Spec]:
-        words = self._options(side)
-        given = self._parser.parse_args(words)
+        words, given = [*self._shared, *self._own[side]], self._given[side]
         spec = options.resolve(given)
         if spec.app.get("steps") and given.plan is None and not (given.app_steps or side.startswith("app:")):
             words += ["--plan", "app"]
-            spec = options.resolve(self._parser.parse_args(words))
+            spec = options.resolve(run_options.parse(words))
         if spec.app and not spec.app["promise"]:
             raise usage("applications can be compared only against a stated guarantee", "add --promise, such as --promise at-least-once")
         runner.check_parallel(self._arguments, spec)
@@ -140,22 +138,29 @@ class Campaign:
                 yield due
                 due += 1
 
-    def simulate(self, a: str, b: str) -> dict[str, Any] | None:
+    def simulate(self, a: Series, b: Series) -> dict[str, Any] | None:
         """Returns the result if both sides can be simulated, and that shows a difference."""
-        of_a, of_b = (simulated.source_of(self._options(side)) for side in (a, b))
+        of_a, of_b = (simulated.source_of(self._given[side.title]) for side in (a, b))
         if not of_a or not of_b or of_a == of_b or self._properties or self._arguments.cluster:
             return None
         build.ensure(self._terminal, [simulated.PROGRAM])
-        both = simulated.Simulations(a, "a", of_a), simulated.Simulations(b, "b", of_b)
+        both = simulated.Simulations(a.title, a.label, of_a), simulated.Simulations(b.title, b.label, of_b)
         seeds = range(self._first_seed, self._first_seed + self._arguments.trials)
         comparison = simulated.compare(*both, seeds, self.runner, self._arguments.resolution / 100)
-        if simulated.is_decided(comparison):
+        if comparison.difference():  # equal results decide nothing, because the simulator replaces part of the broker
             found = self.describe(comparison, *both)
-            return found | {"notes": [*found["notes"], "Simulations decided this. For trials on real processes, name a --testbed."]}
+            found["notes"].append("Simulations decided this. To compare trials on real processes, name a --testbed.")
+            return document.with_trial(found, self._one_trial(b)) if found["exit"] == PASS else found
         if comparison.pairs:
             self._terminal.phase("simulate", f"{count(len(comparison.pairs), 'pair')} showed no clear difference, so trials follow")
         self._failed_simulation = next((one for _, one in comparison.pairs if one.violated), None)
         return None
+
+    def _one_trial(self, side: Series) -> Outcome:
+        """The exit code 0 requires a trial, so this one runs even if the budget is spent."""
+        self._terminal.phase("trial", "B passed its simulations, so one trial of it follows on real processes")
+        list(self.runner.run([side.job(self._first_seed)], trials=True, timed=False))
+        return side(self._first_seed)
 
     def compare(self, a: Series, b: Series) -> Comparison:
         from ordeal.reports.compare import write_all  # --help must work before Jinja is installed
@@ -204,14 +209,3 @@ class Campaign:
         if self._arguments.json:
             print(json.dumps(found))
         return found["exit"]
-
-    def _common_options(self) -> Iterator[str]:
-        """Yields the options of `ordeal run` that were given for all sides."""
-        for action in self._parser._actions:
-            option, value = action.option_strings[0], getattr(self._arguments, action.dest, None)
-            if value is None or option in sides.SHARED:
-                continue
-            if action.nargs != 0:
-                yield from (f"{option}={one}" for one in (value if isinstance(value, list) else [value]))
-            elif value == action.const:
-                yield option
