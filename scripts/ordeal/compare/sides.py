@@ -51,6 +51,8 @@ def _of_path(path: Path) -> list[str]:
         return ["--target", "kafka", "--kafka-home", str(path.resolve())]
     if not path.is_file():
         raise usage(f"{path} is not a file, directory, Kafka version, target, client or setting", HELP)
+    if path.suffix == ".btm":
+        return ["--target", "kafka", "--kafka-patch", str(path.resolve())]
     if ".so" in path.suffixes:
         return ["--client", "librdkafka", "--librdkafka", str(path.resolve())]
     return ["--target", targets.DEFAULT, "--broker-binary", str(path.resolve())]

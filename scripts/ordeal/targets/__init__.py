@@ -16,7 +16,7 @@ from ordeal.targets.base import Target
 DEFAULT = "ordeal"
 OLDER_NAMES = {"compose": "ordeal-containers"}
 # --bootstrap is last, because several targets take it.
-IMPLIED_BY = {"compose": "docker", "containers": "docker", "inventory": "ssh", "pods": "kubernetes", "kafka_version": "kafka", "kafka_home": "kafka", "bootstrap": "external"}
+IMPLIED_BY = {"compose": "docker", "containers": "docker", "inventory": "ssh", "pods": "kubernetes", "kafka_version": "kafka", "kafka_home": "kafka", "kafka_patch": "kafka", "bootstrap": "external"}
 
 
 def all_targets() -> dict[str, type[Target]]:

@@ -17,7 +17,7 @@ from ordeal.kafka.primitives import Malformed, of_id
 from ordeal.situations import composed
 from ordeal.situations import settings as situation_settings
 from ordeal.targets import capabilities
-from ordeal.targets.kafka import kafka_files, kafka_metadata, tiered_storage, zookeeper
+from ordeal.targets.kafka import byteman, kafka_files, kafka_metadata, tiered_storage, zookeeper
 from ordeal.targets.base import Target, no_mutations
 from ordeal.targets.kafka.kafka_properties import broker_properties, properties, voters_of, write
 from ordeal.targets.kafka.kafka_releases import KRAFT, MODES, ZOOKEEPER
@@ -36,7 +36,7 @@ SIGTERM_EXIT = 143  # how a JVM leaves that was asked to: an orderly stop
 class KafkaBroker(Target):
     name = "kafka"
     tells_settings = True
-    OPTIONS = ("kafka_version", "kafka_home", "kafka_mode", "metadata_nodes", "java")
+    OPTIONS = ("kafka_version", "kafka_home", "kafka_patch", "kafka_mode", "metadata_nodes", "java")
     defaults = {"durability": "page-cache"}  # Kafka's own: an acknowledgement does not wait for the disk
     traces = False
     secures = True
@@ -61,6 +61,7 @@ class KafkaBroker(Target):
     def add_options(cls, p) -> None:
         p.add_argument("--kafka-version", metavar="V", help=f"the release of Apache Kafka, 0.11.0.0 or later (default {kafka_files.DEFAULT_VERSION})")
         p.add_argument("--kafka-home", metavar="DIR", help="an unpacked distribution of Apache Kafka or a directory of jars, instead of a download")
+        p.add_argument("--kafka-patch", action="append", type=os.path.abspath, metavar="PATH", help="a Byteman rule file to apply to Apache Kafka; can be repeated")
         p.add_argument("--kafka-mode", choices=MODES, help="with --target kafka: where the metadata is stored (default kraft; zookeeper before 3.3)")
         p.add_argument("--metadata-nodes", type=int, metavar="N", help="with --target kafka: the number of ZooKeeper servers (default 1) or of "
                        f"dedicated KRaft controllers (default 0), at most {layout.VOTERS_MAX}")
@@ -181,6 +182,7 @@ class KafkaBroker(Target):
             return [build.java, *zookeeper.JVM, *build.jvm_options, zookeeper.MAIN_CLASS, str(folder / "zoo.cfg")]
         needs_heap = self.benchmarked or situation_settings.has_tiered_storage(self.spec.settings)  # a remote read allocates its maximum size
         argv = [build.java, *(RECOMMENDED_HEAP if needs_heap else [f"-Xmx{self.heap}"]), *JVM, *(LIGHT_LOAD if self.spec.script or self.spec.situations else ()), *build.jvm_options, "kafka.Kafka", str(folder / "server.properties")]
+        argv[1:1] = byteman.jvm_options(self.spec.target_options.get("kafka_patch", ()))
         first = zookeeper.await_session_expiry(run, node) if self.mode == ZOOKEEPER else self._format_if_wiped(run, node)
         return ["sh", "-ec", f'{first}; exec "$@"', "sh", *argv] if first else argv
 
