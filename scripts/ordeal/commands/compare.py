@@ -16,13 +16,14 @@ def parser() -> Parser:
         "tested.",
         "  ./ordeal compare 4.3.1 4.4.0 --plan kills\n"
         "  ./ordeal compare 4.4.0 ./patched-kafka --case runs/latest\n"
+        "  ./ordeal compare 4.4.0 '4.4.0 core/build/classes/scala/main' --case runs/latest\n"
         "  ./ordeal compare default unclean.leader.election.enable=true --promise durable\n"
         "  ./ordeal compare 'app:python old.py' 'app:python new.py' --promise exactly-once",
     )
     p.add_argument(
         "a",
         metavar="A",
-        help="the baseline: a Kafka version or directory, a binary of Ordeal's broker, a target, a client, KEY=VALUE, app:COMMAND, "
+        help="the baseline: a Kafka version or directory, a patch for it, a binary of Ordeal's broker, a target, a client, KEY=VALUE, app:COMMAND, "
         "options of `ordeal run` in quotes, or default",
     )
     p.add_argument("b", metavar="B", help="the candidate, in the same forms")

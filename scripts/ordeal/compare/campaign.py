@@ -14,7 +14,7 @@ from ordeal import facts, paths, targets
 from ordeal.campaign import ledger, runner
 from ordeal.campaign.jobs import Job
 from ordeal.cli import Parser
-from ordeal.compare import document, progress, sides, simulated, stored_case
+from ordeal.compare import document, equal_builds, progress, sides, simulated, stored_case
 from ordeal.compare.comparison import UNTESTABLE, Comparison, Outcome
 from ordeal.compare.series import Series
 from ordeal.config.spec import Spec
@@ -80,6 +80,8 @@ class Campaign:
         fingerprint = ledger.fingerprint_of_trials((spec for _, spec in self._sides.values()), runner.identity_of(arguments))
         for side in (every[0], every[-1]):
             self.make_ready(side)
+        self._warnings = equal_builds.warnings(self._sides[every[0]][1], self._sides[every[-1]][1], terminal)
+        terminal.lines(f"{terminal.paint('warning:', 'yellow', 'bold')} {text}" for text in self._warnings)
         own = ledger.OwnLedger(name, arguments.out, fingerprint)
         self.runner, self.directory = runner.Runner(own, arguments, terminal), own.file.parent
         self._first_seed = own.new_seed if arguments.seed is None else arguments.seed
@@ -176,6 +178,7 @@ class Campaign:
 
     def describe(self, comparison: Comparison, a: document.Side, b: document.Side) -> dict[str, Any]:
         found = document.describe(comparison, a, b) | self._facts
+        found["notes"][:0] = self._warnings
         if failed := self._failed_simulation:
             found["exit"], found["conclusion"] = VIOLATION, f"B failed a simulation. In the trials: {found['conclusion']}"
             found["notes"].insert(0, f"The simulation that B failed is in {failed.directory}.")

@@ -48,6 +48,7 @@ def _measure(properties: list[str], trial: Trial) -> Row:
     allowed = frozenset(row["name"] for row in rows if row["status"] == "allowed")
     acted = {fault["id"] for fault in aggregates["faults"] if fault["status"] == "acted"}
     unreached = [
+        *trial.target.unverified,
         trial.script_unmet,
         *(f"the required fault {step} did not take effect" for step in spec.required if step not in acted),
         "too few faults took effect" if len(acted) < spec.min_faults else "",

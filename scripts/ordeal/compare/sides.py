@@ -9,7 +9,7 @@ from pathlib import Path
 from ordeal import targets
 from ordeal.config import clients
 from ordeal.errors import usage
-from ordeal.targets.kafka import kafka_releases
+from ordeal.targets.kafka import gradle_checkout, kafka_releases, patches
 
 HELP = "docs/guides/compare.md lists what can be compared"
 SHARED = ("--seed", "--out", "--json")
@@ -27,10 +27,13 @@ def options_of(side: str) -> list[str]:
     if shared := next((word for word in words if word.partition("=")[0] in SHARED), None):
         raise usage(f"{side}: {shared} applies to the whole comparison", "move it out of the quotes")
     short = list(itertools.takewhile(lambda word: not word.startswith("-"), words))
-    return [option for word in short for option in _expand(word)] + words[len(short) :]
+    options: list[str] = []
+    for word in short:
+        options += _expand(word, follows_build="--kafka-version" in options or "--kafka-home" in options)
+    return options + words[len(short) :]
 
 
-def _expand(word: str) -> list[str]:
+def _expand(word: str, follows_build: bool) -> list[str]:
     """Names take precedence over files, because a clone has a file named `ordeal`."""
     client, _, version = word.partition("@")
     if word == "default":
@@ -41,9 +44,18 @@ def _expand(word: str) -> list[str]:
         return ["--client", client, *(["--client-version", version] if version else [])]
     if kafka_releases.VERSION.fullmatch(word):
         return ["--target", "kafka", "--kafka-version", word]
+    if _is_patch(Path(patches.split(word)[0]), follows_build):
+        return ["--kafka-patch", patches.absolute(word)]  # --target would replace the build of a --case
     if re.match(r"\w[\w.-]*=", word):
         return ["--set", word]
     return _of_path(Path(word))
+
+
+def _is_patch(path: Path, follows_build: bool) -> bool:
+    if not path.is_dir():
+        return path.is_file() and path.suffix in (patches.JAR, patches.RULES)
+    is_build = gradle_checkout.is_checkout(path) or any(any(libs.glob("kafka_2.*.jar")) for libs in (path, path / "libs"))
+    return not is_build and (follows_build or any(path.rglob("*.class")))
 
 
 def _of_path(path: Path) -> list[str]:
@@ -51,8 +63,6 @@ def _of_path(path: Path) -> list[str]:
         return ["--target", "kafka", "--kafka-home", str(path.resolve())]
     if not path.is_file():
         raise usage(f"{path} is not a file, directory, Kafka version, target, client or setting", HELP)
-    if path.suffix == ".btm":
-        return ["--target", "kafka", "--kafka-patch", str(path.resolve())]
     if ".so" in path.suffixes:
         return ["--client", "librdkafka", "--librdkafka", str(path.resolve())]
     return ["--target", targets.DEFAULT, "--broker-binary", str(path.resolve())]

@@ -27,6 +27,7 @@ class StoredCase:
         """Returns the case's options without those that the comparison's own replace. Those of either side count for both."""
         given = {name for name, _ in _grouped(own)}
         replaced = given.union(*(group for group in GROUPS if group & given))
+        replaced |= {"--kafka-patch"} if given & GROUPS[0] else set()  # a patch belongs to its build, but naming one keeps the case's build
         return [word for name, words in _grouped(self.options) if name not in replaced for word in words]
 
 

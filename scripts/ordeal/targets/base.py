@@ -49,6 +49,7 @@ class Target:
     verdict_notes: Sequence[str] = ()  # what the verdict should mention about the cluster
     permitted_requests: Sequence[str] = ()  # the administrative faults that work although the brokers are external
     unrestored: Sequence[str] = ()  # after close(): what does not run as it was found
+    unverified: Sequence[str] = ()  # after finish(): why the brokers may not have run the code under test
     _restricted: Credentials | None = None
     patience = 4  # a script waits so many times as long as it says: its times are those of our broker
     benchmarked = False  # a benchmark sets this, so that the brokers get the resources that their makers recommend

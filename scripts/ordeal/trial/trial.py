@@ -415,6 +415,7 @@ class Trial:
             monitor.wait_while(monitor.nemesis.send("unmount"), "stop", "saving the data directories", UNMOUNT_S)
         monitor.tick()
         self.target.finish(self.folder)
+        self.unmet[:0] = self.target.unverified
         document.write(self)
 
     def _check(self, may_repeat: bool = True) -> int:

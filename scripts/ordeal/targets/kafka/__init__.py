@@ -8,6 +8,7 @@ no setting for is refused, and so is what its storage tool does not take.
 import hashlib
 import os
 import shlex
+import shutil
 from pathlib import Path
 
 from ordeal import layout
@@ -17,7 +18,7 @@ from ordeal.kafka.primitives import Malformed, of_id
 from ordeal.situations import composed
 from ordeal.situations import settings as situation_settings
 from ordeal.targets import capabilities
-from ordeal.targets.kafka import byteman, kafka_files, kafka_metadata, tiered_storage, zookeeper
+from ordeal.targets.kafka import kafka_files, kafka_metadata, patch_evidence, patched_build, patches, tiered_storage, zookeeper
 from ordeal.targets.base import Target, no_mutations
 from ordeal.targets.kafka.kafka_properties import broker_properties, properties, voters_of, write
 from ordeal.targets.kafka.kafka_releases import KRAFT, MODES, ZOOKEEPER
@@ -51,6 +52,7 @@ class KafkaBroker(Target):
         super().__init__(spec)
         self.kafka: kafka_files.Kafka | None = None
         self.upgraded: kafka_files.Kafka | None = None  # the build of --upgrade-to
+        self.patched: patched_build.PatchedKafka | None = None  # the first build with --kafka-patch
         self.mode = KRAFT
         self.dynamic_quorum = "quorum.voters" in spec.all_faults  # KIP-853
         self._unread = ""  # why the metadata log could not be read
@@ -60,8 +62,9 @@ class KafkaBroker(Target):
     @classmethod
     def add_options(cls, p) -> None:
         p.add_argument("--kafka-version", metavar="V", help=f"the release of Apache Kafka, 0.11.0.0 or later (default {kafka_files.DEFAULT_VERSION})")
-        p.add_argument("--kafka-home", metavar="DIR", help="an unpacked distribution of Apache Kafka or a directory of jars, instead of a download")
-        p.add_argument("--kafka-patch", action="append", type=os.path.abspath, metavar="PATH", help="a Byteman rule file to apply to Apache Kafka; can be repeated")
+        p.add_argument("--kafka-home", metavar="DIR", help="an unpacked distribution of Apache Kafka, a compiled checkout or a directory of jars, instead of a download")
+        p.add_argument("--kafka-patch", action="append", type=patches.absolute, metavar="PATH", help="a directory of classes, a jar, a Java agent "
+                       "(AGENT.jar[=OPTIONS]) or a Byteman rule file (*.btm) that takes precedence over Apache Kafka's classes; can be repeated")
         p.add_argument("--kafka-mode", choices=MODES, help="with --target kafka: where the metadata is stored (default kraft; zookeeper before 3.3)")
         p.add_argument("--metadata-nodes", type=int, metavar="N", help="with --target kafka: the number of ZooKeeper servers (default 1) or of "
                        f"dedicated KRaft controllers (default 0), at most {layout.VOTERS_MAX}")
@@ -94,7 +97,8 @@ class KafkaBroker(Target):
                 raise usage(f"--upgrade-to {upgrade}: the brokers already start with that build")
         self._choose_mode(given.get("kafka_mode"))
         self._fit(terminal)
-        known = set().union(*(build.names() for build in self.builds))
+        self.patched = patched_build.apply(given["kafka_patch"], self.kafka) if given.get("kafka_patch") else None
+        known = set().union(*(build.names() for build in (*self.builds, self.patched) if build))
         if self.spec.situations:
             self.spec.settings = situation_settings.for_kafka(self.spec.settings, known)
         refuse_unknown(self.spec.settings, known, self.title)
@@ -146,7 +150,12 @@ class KafkaBroker(Target):
         count = self.spec.target_options.get("metadata_nodes", METADATA_NODES_MIN[self.mode])
         return list(range(layout.FIRST_METADATA_NODE, layout.FIRST_METADATA_NODE + count))
 
+    def patched_nodes(self) -> list[int]:
+        return [] if not self.patched else self.servers() if self.mode == KRAFT else self.nodes()
+
     def prepare(self, run: Path) -> None:
+        for node in self.patched_nodes():
+            (self.folder(run, node) / patched_build.EVIDENCE).mkdir(parents=True, exist_ok=True)
         if self.mode == ZOOKEEPER:
             return self._prepare_zookeeper(run)
         added = self.security_settings() | (tiered_storage.properties(self._storage_plugin, run, self.spec.nodes) if self._storage_plugin else {})
@@ -170,7 +179,8 @@ class KafkaBroker(Target):
     def node(self, run: Path, node: int) -> dict:
         log = str(self.log(run, node))
         port = self.spec.addresses.port(CONTROLLER if node in self.metadata_nodes() else CLIENT)
-        return {"id": f"n{node}", "kind": "node", "argv": self._argv(self.kafka, run, node), "cwd": str(self.folder(run, node)), "stdout": log, "stderr": log,
+        build = self.patched if node in self.patched_nodes() else self.kafka
+        return {"id": f"n{node}", "kind": "node", "argv": self._argv(build, run, node), "cwd": str(self.folder(run, node)), "stdout": log, "stderr": log,
                 "port": port, "ready_timeout_ms": self.start_s * 1000, "clean_codes": [0, SIGTERM_EXIT], "startup_failure": STARTUP_FAILURE, "wait": True}
 
     def upgraded_argv(self, run: Path, node: int) -> list[str]:
@@ -182,7 +192,6 @@ class KafkaBroker(Target):
             return [build.java, *zookeeper.JVM, *build.jvm_options, zookeeper.MAIN_CLASS, str(folder / "zoo.cfg")]
         needs_heap = self.benchmarked or situation_settings.has_tiered_storage(self.spec.settings)  # a remote read allocates its maximum size
         argv = [build.java, *(RECOMMENDED_HEAP if needs_heap else [f"-Xmx{self.heap}"]), *JVM, *(LIGHT_LOAD if self.spec.script or self.spec.situations else ()), *build.jvm_options, "kafka.Kafka", str(folder / "server.properties")]
-        argv[1:1] = byteman.jvm_options(self.spec.target_options.get("kafka_patch", ()))
         first = zookeeper.await_session_expiry(run, node) if self.mode == ZOOKEEPER else self._format_if_wiped(run, node)
         return ["sh", "-ec", f'{first}; exec "$@"', "sh", *argv] if first else argv
 
@@ -216,9 +225,18 @@ class KafkaBroker(Target):
         if not self.kafka:
             return {}
         second = {"upgraded to": f"{self.upgraded.version} on Java {self.upgraded.runtime.version}"} if self.upgraded else {}
-        return {"kafka": self.kafka.version, "java": self.kafka.runtime.version} | second
+        return {"kafka": self.kafka.version, "java": self.kafka.runtime.version} | second | (self.patched.versions() if self.patched else {})
+
+    def tidy(self, run: Path) -> None:
+        super().tidy(run)
+        for node in self.patched_nodes():
+            shutil.rmtree(self.folder(run, node) / patched_build.EVIDENCE)
 
     def finish(self, run: Path) -> None:
+        if self.patched:
+            results = patch_evidence.verify(self.patched, {node: self.log(run, node) for node in self.patched_nodes()})
+            self.verdict_notes = [*self.verdict_notes, *(one.text for one in results if one.is_verified)]
+            self.unverified = [one.text for one in results if not one.is_verified]
         if self.mode == ZOOKEEPER:
             return
         try:

@@ -16,6 +16,7 @@ from pathlib import Path
 from ordeal import confinement, paths
 from ordeal.errors import HARNESS, USAGE, OrdealError, usage
 from ordeal.locks import locked
+from ordeal.targets.kafka import gradle_checkout
 from ordeal.targets.kafka.kafka_releases import KRAFT, Release
 from ordeal.terminal import Terminal, seconds
 from ordeal.toolchain import java_runtimes
@@ -102,10 +103,11 @@ def load(home: str | None, version: str | None, java: str | None, terminal: Term
 def from_home(folder: str) -> Kafka:
     home = Path(folder).resolve()
     jars = sorted(jar for jar in (home / "libs" if (home / "libs").is_dir() else home).glob("*.jar") if not _NOT_CODE.search(jar.name))
-    core = next((found for jar in jars if (found := re.fullmatch(r"kafka_2\.\d+-(\d[\w.]*(?:-SNAPSHOT)?)\.jar", jar.name))), None)
+    jars = gradle_checkout.jars(home) if gradle_checkout.is_checkout(home) else jars
+    core = next((found for jar in jars if (found := gradle_checkout.CORE.fullmatch(jar.name))), None)
     if not core:
         raise usage(f"--kafka-home {folder}: there is no libs/kafka_2.13-*.jar or its equivalent for another Scala version",
-                    "name an unpacked Kafka distribution, or a directory with the jars of a build")
+                    "name an unpacked Kafka distribution, a compiled checkout, or a directory with the jars of a build")
     key = hashlib.sha256("\n".join(f"{j} {j.stat().st_mtime_ns}" for j in jars).encode()).hexdigest()[:12]
     cache = cache_root() / f"home-{core[1]}-{key}"
     cache.mkdir(parents=True, exist_ok=True)
