@@ -23,8 +23,8 @@ def parser() -> Parser:
     p.add_argument(
         "a",
         metavar="A",
-        help="the baseline: a Kafka version or directory, a patch for it, a binary of Ordeal's broker, a target, a client, KEY=VALUE, app:COMMAND, "
-        "options of `ordeal run` in quotes, or default",
+        help="the baseline: a Kafka version or directory, a patch for it, a binary of Ordeal's broker, a target, a client, KEY=VALUE, "
+        "app:COMMAND, options of `ordeal run` in quotes, or default",
     )
     p.add_argument("b", metavar="B", help="the candidate, in the same forms")
     campaign.add_options(p)

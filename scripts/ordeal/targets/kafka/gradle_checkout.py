@@ -6,11 +6,11 @@ from pathlib import Path
 from ordeal import paths
 from ordeal.errors import usage
 
-COMPILE = "./gradlew jar"
 CORE = re.compile(r"kafka_2\.\d+-(\d[\w.]*(?:-SNAPSHOT)?)\.jar")  # the broker's jar, and its version
+SHARED_NAME = "metrics-core-"  # Kafka and ZooKeeper each need another library of this name
 LOGGING = re.compile(r"log4j|slf4j|reload4j")
 
-_ARTIFACT = re.compile(r"(.+?)-(\d+(?:\.\w+)+)(?:-(?!api).*)?\.jar")  # log4j-1.2-api has a number in its name
+_VERSION = re.compile(r"(_2\.\d+)?-(?!1\.2-api)\d+\.[\w.]+(-\d+)?(-SNAPSHOT)?")  # with Scala's; 1.2-api is part of a name of Log4j
 
 
 def is_checkout(directory: Path) -> bool:
@@ -19,11 +19,11 @@ def is_checkout(directory: Path) -> bool:
 
 def jars(checkout: Path) -> list[Path]:
     """Gradle copies the core's dependencies into one directory, except the clients and, since Kafka 4.0, the logging backend."""
-    cores = [(jar, found[1]) for jar in sorted(checkout.glob("core/build/libs/*.jar")) if (found := CORE.fullmatch(jar.name))]
+    cores = [(jar, name[1]) for jar in sorted(checkout.glob("core/build/libs/*.jar")) if (name := CORE.fullmatch(jar.name))]
     clients = [jar for _, version in cores for jar in checkout.glob(f"clients/build/libs/kafka-clients-{version}.jar")]
     copies = sorted(checkout.glob("core/build/dependant-libs-*/*.jar"))
     if not (clients and copies):
-        raise usage(f"the Kafka checkout {paths.shown(checkout)} is not compiled", f"run {COMPILE} there")
+        raise usage(f"the Kafka checkout {paths.shown(checkout)} is not compiled", "run ./gradlew jar there")
     logging = sorted(jar for jar in checkout.glob("tools/build/dependant-libs-*/*.jar") if LOGGING.match(jar.name))
     # A module's own jar is newer than its copy after a command such as `./gradlew :storage:jar`.
     own = {jar.name: jar for modules in ("*/*", "*") for jar in checkout.glob(f"{modules}/build/libs/*.jar")}
@@ -34,7 +34,7 @@ def jars(checkout: Path) -> list[Path]:
 
 def _reject_leftovers(checkout: Path, names: list[str]) -> None:
     """Gradle keeps the jars of other branches and Scala versions, which could shadow the current ones."""
-    first: dict[str, re.Match[str]] = {}
-    for jar in filter(None, map(_ARTIFACT.fullmatch, names)):
-        if (other := first.setdefault(jar[1], jar))[2] != jar[2]:
-            raise usage(f"the Kafka checkout {paths.shown(checkout)} has both {other[0]} and {jar[0]}", "run ./gradlew clean jar there")
+    first: dict[str, str] = {}
+    for name in (name for name in names if not name.startswith(SHARED_NAME)):
+        if (other := first.setdefault(_VERSION.sub("", name.removesuffix(".jar")), name)) != name:
+            raise usage(f"the Kafka checkout {paths.shown(checkout)} has both {other} and {name}", "run ./gradlew clean jar there")

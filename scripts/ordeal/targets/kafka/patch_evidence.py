@@ -52,7 +52,9 @@ class _Evidence:
         places = {(node, one.name) for node, one in self._loaded if one.name in patch.changed and one.source == patch.path}
         if not places:
             return Result(False, f"was never loaded: no node loaded a changed class from it ({_listed(patch.changed)})")
-        return Result(True, f"was loaded, with {len({name for _, name in places})} of {len(patch.changed)} changed classes: {_where(places)}")
+        return Result(
+            True, f"was loaded, with {len({name for _, name in places})} of {len(patch.changed)} changed classes: {_where(places)}"
+        )
 
     def _of_agent(self, patch: Agent) -> Result:
         """Agents cannot be told apart by their changes, but Byteman's are known."""
