@@ -198,6 +198,7 @@ def test_a_bad_rule_is_rejected(kafka, rules, text, problem):
         ("4.4.0 fix.jar empty", "--target kafka --kafka-version 4.4.0 --kafka-patch {0}/fix.jar --kafka-patch {0}/empty"),
         ("fix.jar=a//b,c=d other.jar=1", "--kafka-patch {0}/fix.jar=a//b,c=d --set other.jar=1"),
         ("home classes", "--target kafka --kafka-home {0}/home --kafka-patch {0}/classes"),
+        pytest.param("a=" + "b" * 300, "--set a=" + "b" * 300, id="long setting"),
         ("checkout", "--target kafka --kafka-home {0}/checkout"),
     ],
 )

@@ -52,8 +52,8 @@ def _expand(word: str, follows_build: bool) -> list[str]:
 
 
 def _is_patch(path: Path, follows_build: bool) -> bool:
-    if not path.is_dir():
-        return path.is_file() and path.suffix in (patches.JAR, patches.RULES)
+    if not os.path.isdir(path):  # unlike Path.is_dir, this accepts a setting that is too long for a file name
+        return os.path.isfile(path) and path.suffix in (patches.JAR, patches.RULES)
     is_build = gradle_checkout.is_checkout(path) or any(any(libs.glob("kafka_2.*.jar")) for libs in (path, path / "libs"))
     return not is_build and (follows_build or any(path.rglob("*.class")))
 

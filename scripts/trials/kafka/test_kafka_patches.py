@@ -73,4 +73,4 @@ def test_a_patch_that_is_never_loaded_neither_passes_nor_counts(tmp_path):
     reason = "the patch fix.jar was never loaded"
     assert done.returncode == 125 and f"not counted: B: {reason}" in done.stdout, told(done)
     checked = ordeal(tmp_path, "check", str(tmp_path / "out" / "b-1"))
-    assert checked.returncode == 2 and reason in checked.stdout, told(checked)
+    assert checked.returncode == 2 and f"note: {reason}" in checked.stdout, told(checked)

@@ -64,7 +64,7 @@ class KafkaBroker(Target):
         p.add_argument("--kafka-version", metavar="V", help=f"the release of Apache Kafka, 0.11.0.0 or later (default {kafka_files.DEFAULT_VERSION})")
         p.add_argument("--kafka-home", metavar="DIR", help="an unpacked distribution of Apache Kafka, a compiled checkout or a directory of jars, instead of a download")
         p.add_argument("--kafka-patch", action="append", type=patches.absolute, metavar="PATH", help="a directory of classes, a jar, a Java agent "
-                       "(AGENT.jar[=OPTIONS]) or a Byteman rule file (*.btm) that takes precedence over Apache Kafka's classes; can be repeated")
+                       "(AGENT.jar[=OPTIONS]) or a Byteman rule file (FILE.btm) that takes precedence over Apache Kafka's classes; can be repeated")
         p.add_argument("--kafka-mode", choices=MODES, help="with --target kafka: where the metadata is stored (default kraft; zookeeper before 3.3)")
         p.add_argument("--metadata-nodes", type=int, metavar="N", help="with --target kafka: the number of ZooKeeper servers (default 1) or of "
                        f"dedicated KRaft controllers (default 0), at most {layout.VOTERS_MAX}")
@@ -235,7 +235,7 @@ class KafkaBroker(Target):
     def finish(self, run: Path) -> None:
         if self.patched:
             results = patch_evidence.verify(self.patched, {node: self.log(run, node) for node in self.patched_nodes()})
-            self.verdict_notes = [*self.verdict_notes, *(one.text for one in results if one.is_verified)]
+            self.verdict_notes = [*self.verdict_notes, *(one.text for one in results)]  # a FAIL shows its notes, but not the reasons against a pass
             self.unverified = [one.text for one in results if not one.is_verified]
         if self.mode == ZOOKEEPER:
             return
