@@ -133,6 +133,7 @@ def test_classes_that_cannot_change_the_build_are_rejected(kafka, classes, fixed
         "fix.jar=a": "only a Java agent takes options",
         jar(Path("sources.jar"), {"Log.java": b""}): "sources.jar: it has no class files",
         jar(Path("agent.jar"), fixed | {"META-INF/MANIFEST.MF": b"Premain-Class: Absent\n"}): "lacks its Premain-Class Absent",
+        write(Path("clone"), {"build.gradle": b"", "core/A.class": b""}): "clone: this is a whole checkout; name it with --kafka-home",
         write(Path("same"), classes): "same: every class is identical to that of Apache Kafka 4.4.0",
         write(Path("build/main"), fixed).parent: "main/kafka/Kafka.class is the class kafka.Kafka; name build/main",
         "build/main/kafka": "the package root is wrong, because Kafka.class is the class kafka.Kafka; name build/main",

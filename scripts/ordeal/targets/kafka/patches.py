@@ -9,7 +9,7 @@ from pathlib import Path
 
 from ordeal import paths
 from ordeal.errors import OrdealError, usage
-from ordeal.targets.kafka import byteman, class_files
+from ordeal.targets.kafka import byteman, class_files, gradle_checkout
 from ordeal.targets.kafka.class_files import Checksums
 from ordeal.targets.kafka.kafka_files import Kafka
 
@@ -71,6 +71,8 @@ def read(given: str, kafka: Kafka, of_build: Checksums) -> Patch:
     if not (path.is_dir() or (path.is_file() and name.endswith(JAR))):
         raise _rejected(path, "this is not a directory, a *.jar or a *.btm", KINDS)
     _check_path(path, ":")
+    if gradle_checkout.is_checkout(path):
+        raise _rejected(path, "this is a whole checkout", "name it with --kafka-home, or name the classes of one module")
     if path.is_dir() and not any(path.rglob("*.class")):
         raise _rejected(path, "the directory has no class files", "compile the patch first; name each jar with its own --kafka-patch")
     entries = class_files.entries(path)
