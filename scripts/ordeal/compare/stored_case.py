@@ -29,6 +29,8 @@ class StoredCase:
         """Returns the case's options without those that the comparison's own replace. Those of either side count for both."""
         given = {one.subject for side in sides for one in run_options.given_in(side)}
         replaced = given.union(*(group for group in GROUPS if group & given))
+        if given & GROUPS[0]:  # a patch belongs to its build, but naming only a patch keeps the case's build
+            replaced.add("kafka_patch")
         return [str(one) for one in run_options.given_in(run_options.parse(self.options)) if one.subject not in replaced]
 
 
