@@ -43,6 +43,7 @@ nav:
       - guides/fault-plan.md
       - guides/power-and-disks.md
       - guides/compare.md
+      - guides/leader-epochs.md
       - guides/simulation.md
       - guides/hunt.md
       - guides/campaigns.md

@@ -72,6 +72,9 @@ TEST_CASE("errors name the key, the place and the nearest name") {
   CHECK(error_of("listeners", "CLIENT://1.1.1.1:9092").find("listeners has no") != std::string::npos);
   CHECK(error_of("listeners", "CLIENT:1.1.1.1").find("NAME://host:port") != std::string::npos);
   CHECK(error_of("controller.quorum.voters", "1:10.0.0.1:9094").find("id@host:port") != std::string::npos);
+  CHECK(error_of("process.roles", "controller").empty());
+  CHECK(error_of("process.roles", "broker").contains("this node is in controller.quorum.voters"));
+  CHECK(error_of("process.roles", "broker,broker").contains("process.roles"));
   std::string voters = "1@10.0.0.1:9094";
   for (int id = 2; id <= 6; ++id) {
     CHECK(error_of("controller.quorum.voters", voters).empty());

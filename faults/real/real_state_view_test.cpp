@@ -30,4 +30,15 @@ TEST_CASE("the newest metadata of a running node is used, and reports from befor
   CHECK(ask("whole", {}) == "false");
 }
 
+TEST_CASE("a broker that has lost a dedicated controller does not decide who is fenced") {
+  const plan::WorldView view{.nodes = {"n1", "n2"}, .controller = "n91"};
+  RealStateView states(view);
+  const auto is_fenced = [&] { return states.ask("fenced", std::array{plan::Value::number(1)})->to_string(); };
+  states.take(R"({"t":1,"host":"n1","first":true,"changed":{"node":{"unfenced":[1,2]},"t/0":{"epoch":0}}})");
+  states.take(R"({"t":1,"host":"n2","first":true,"changed":{"node":{"unfenced":[2]},"t/0":{"epoch":0,"leads":true}}})");
+  CHECK(is_fenced() == "true");
+  states.take(R"({"t":2,"host":"n1","first":false,"changed":{"t/0":{"epoch":1}}})");
+  CHECK(is_fenced() == "false");
+}
+
 }  // namespace ordeal::nemesis

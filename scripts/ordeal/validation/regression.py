@@ -50,16 +50,21 @@ def run(arguments: argparse.Namespace, terminal: Terminal) -> int:
     with runner.Runner(own, arguments, terminal) as campaign:
         campaign.jobs, campaign.terminal_of_trials = arguments.jobs or _clusters_at_once(target), progress.LiveOnly(terminal)
         queue = regression_trials.jobs_for(trials, may_share=isinstance(target, KafkaBroker) and target.mode == KRAFT)
-        results = [result for row in campaign.run(queue, len(queue), trials=True) for result in row["cases"]]
+        results: list[Row] = []
+        for row in campaign.run(queue, trials=True):
+            results += row["cases"]
+            outcomes = ", ".join(f"{one['name']} {pages.word(one['exit'])}" for one in row["cases"])
+            terminal.phase(f"{len(results)}/{len(trials)}", outcomes)
     rows = [
         row_of(bug, command, obstacles[bug], [one for one in results if bug in cases and one["name"] == cases[bug].name], len(seeds))
         for bug, command in commands.items()
     ]
-    document = _document(rows, target.title, arguments) | {"took_s": round(time.monotonic() - began, 1)}
+    command = shlex.join([paths.COMMAND, "corpus", "--against", arguments.against, *(["--bug", arguments.bug] if arguments.bug else [])])
+    document = describe(rows, target.title, command) | {"took_s": round(time.monotonic() - began, 1)}
     document |= {"versions": facts.versions() | target.versions(), "machine": facts.machine(campaign.directory)}
     page = pages.write_all(campaign.directory, document)
-    outcomes = [{"item": row["id"], "exit": row["exit"] or PASS} for row in rows]
-    shards.record(own, runner.identity_of(arguments), [bug.id for bug in every], outcomes)
+    items = [{"item": row["id"], "exit": row["exit"] or PASS} for row in rows]
+    shards.record(own, runner.identity_of(arguments), [bug.id for bug in every], items)
     for row in rows if arguments.json else ():
         print(json.dumps(row), flush=True)
     _show(document, terminal)
@@ -124,7 +129,7 @@ def row_of(bug: Bug, command: str, why_untested: str, trials: Sequence[Row], wan
     return row | {"exit": code, "reason": "; ".join(filter(None, (reason, share))), "run": deciding[0]["run"]}
 
 
-def _document(rows: list[Row], title: str, arguments: argparse.Namespace) -> Row:
+def describe(rows: list[Row], title: str, command: str) -> Row:
     tested = [row for row in rows if row["exit"] is not None]
     code = worst([row["exit"] for row in tested]) if tested else UNKNOWN
     deciding = ", ".join(row["id"] for row in tested if row["exit"] == code)
@@ -135,7 +140,6 @@ def _document(rows: list[Row], title: str, arguments: argparse.Namespace) -> Row
     else:
         sentence = f"there is no result for {deciding}" if tested else f"no scenario can run on {title}"
     untested = f"; {len(rows) - len(tested)} not tested" if len(tested) < len(rows) else ""
-    command = shlex.join([paths.COMMAND, "corpus", "--against", arguments.against, *(["--bug", arguments.bug] if arguments.bug else [])])
     return {"schema": 1, "command": command, "broker": title, "exit": code, "sentence": sentence + untested, "bugs": rows}
 
 

@@ -36,6 +36,7 @@ SUBJECTS = {
     "*manual* *workflows*": "docs/start/ docs/guides/ docs/examples/",
     "*pipelines* *share*": "workloads/ broker/coord/ checker/properties/",
     "*planted* *check* *run_directories*": "checker/",
+    "*regression*": f"faults/scenario/ broker/replica/ {PYTHON}validation/re {PYTHON}trial/shared_cluster.py",
     "*released* *upgrade*": "broker/log/ broker/meta/ broker/coord/ checker/evidence/ workloads/history/",
     "*secur*": f"broker/security/ broker/server/authorization/ broker/real/ {PYTHON}credentials.py {PYTHON}injection/",
     "*situations*": f"broker/ {PYTHON}situations/ {PYTHON}trial/situation_",
