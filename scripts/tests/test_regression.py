@@ -72,7 +72,9 @@ def test_a_bug_passes_only_if_all_of_its_trials_pass(trials, code, reason):
 
 
 def test_only_scenarios_with_the_same_cluster_and_no_lasting_fault_share_it():
-    names = "zombie_follower diverging_fetch pending_isr_expansion late_truncation_response stale_broker_epoch uncommitted_read_from_follower"
+    names = (
+        "zombie_follower diverging_fetch pending_isr_expansion late_truncation_response stale_broker_epoch uncommitted_read_from_follower"
+    )
     cases = [regression_trials.Case(name, f"./ordeal run --scenario kafka.{name}", "lost-write", 1) for name in names.split()]
 
     def clusters(cases, may_share):
@@ -84,8 +86,7 @@ def test_only_scenarios_with_the_same_cluster_and_no_lasting_fault_share_it():
 
 
 @pytest.mark.parametrize(
-    ("codes", "counts"),
-    [([PASS, None], ("0", "0", "1")), ([VIOLATION, UNKNOWN, HARNESS], ("1", "2", "0")), ([None], ("0", "1", "1"))],
+    ("codes", "counts"), [([PASS, None], ("0", "0", "1")), ([VIOLATION, UNKNOWN, HARNESS], ("1", "2", "0")), ([None], ("0", "1", "1"))]
 )
 def test_junit_is_green_only_if_something_passed_and_nothing_else_happened(tmp_path, codes, counts):
     rows = [regression.row_of(bug, "command", "<needs> KRaft" * (code is None), [trial(code)], 1) for bug, code in zip(BUGS, codes)]

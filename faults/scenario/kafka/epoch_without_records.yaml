@@ -27,7 +27,7 @@ script:
   - {wait: "end(first, t/0) == 4", message: the leader has appended a fourth record}
   - hold: {as: watermark, api: Fetch, reply: true, from: first, to: "{second, third, fourth}", skip: 1, count: 1000}
   - release: paused
-  - {wait: "acked() == 4 and all(x in {second, third, fourth}: hw(x, t/0) == 3)", message: no follower has learned that the record is committed}
+  - {wait: "acked() == 4 and all(x in followers(t/0): hw(x, t/0) == 3)", message: no follower has learned that the record is committed}
   - {net.message: {from: third, to: second}, params: {action: hold, api: Fetch, count: 1000}}
   - kill: first
   - {wait: "leads(second, t/0)", message: the second replica leads}

@@ -41,9 +41,7 @@ class Job:
         return row | {"took_s": round(time.monotonic() - began, 2)} | found
 
 
-def trial_job(
-    key: str, spec: Spec, measure: Callable[[Trial], Row] | None = None, is_listed: bool = False, make: MakeTrial = Trial
-) -> Job:
+def trial_job(key: str, spec: Spec, measure: Callable[[Trial], Row] | None = None, is_listed: bool = False, make: MakeTrial = Trial) -> Job:
     """The key names the run directory, unless the trial `is_listed` among the user's other runs. `measure` adds to the outcome."""
     return Job(key, spec.seed, functools.partial(_run_trial, "" if is_listed else key, spec, measure, make))
 

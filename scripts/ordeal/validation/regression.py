@@ -15,7 +15,7 @@ from ordeal.compare import progress, sides
 from ordeal.config import scenarios
 from ordeal.config.spec import Spec
 from ordeal.errors import PASS, UNKNOWN, VIOLATION, meant, usage, worst
-from ordeal.reports import regression as pages
+from ordeal.reports.regression import word, write_all
 from ordeal.targets.base import Target
 from ordeal.targets.kafka import KafkaBroker
 from ordeal.targets.kafka.kafka_releases import KRAFT
@@ -53,7 +53,7 @@ def run(arguments: argparse.Namespace, terminal: Terminal) -> int:
         results: list[Row] = []
         for row in campaign.run(queue, trials=True):
             results += row["cases"]
-            outcomes = ", ".join(f"{one['name']} {pages.word(one['exit'])}" for one in row["cases"])
+            outcomes = ", ".join(f"{one['name']} {word(one['exit'])}" for one in row["cases"])
             terminal.phase(f"{len(results)}/{len(trials)}", outcomes)
     rows = [
         row_of(bug, command, obstacles[bug], [one for one in results if bug in cases and one["name"] == cases[bug].name], len(seeds))
@@ -62,7 +62,7 @@ def run(arguments: argparse.Namespace, terminal: Terminal) -> int:
     command = shlex.join([paths.COMMAND, "corpus", "--against", arguments.against, *(["--bug", arguments.bug] if arguments.bug else [])])
     document = describe(rows, target.title, command) | {"took_s": round(time.monotonic() - began, 1)}
     document |= {"versions": facts.versions() | target.versions(), "machine": facts.machine(campaign.directory)}
-    page = pages.write_all(campaign.directory, document)
+    page = write_all(campaign.directory, document)
     items = [{"item": row["id"], "exit": row["exit"] or PASS} for row in rows]
     shards.record(own, runner.identity_of(arguments), [bug.id for bug in every], items)
     for row in rows if arguments.json else ():
@@ -147,9 +147,9 @@ def _show(document: Row, terminal: Terminal) -> None:
     terminal.line()
     width = max(len(", ".join(row["names"])) for row in document["bugs"])
     for row in document["bugs"]:
-        word = terminal.paint(f"{pages.word(row['exit']):<10}", COLORS.get(row["exit"], "yellow"))
-        terminal.line(f"  {', '.join(row['names']):<{width}}  {word}  {row['summary']}")
+        result = terminal.paint(f"{word(row['exit']):<10}", COLORS.get(row["exit"], "yellow"))
+        terminal.line(f"  {', '.join(row['names']):<{width}}  {result}  {row['summary']}")
         details = [row["reason"], paths.shown(row["run"]) if row["exit"] and row.get("run") else ""]
         terminal.lines(f"  {'':<{width + 12}}  {detail}" for detail in details if detail)
     terminal.line()
-    terminal.line(f"{terminal.paint(pages.word(document['exit']), COLORS.get(document['exit'], 'yellow'), 'bold')}  {document['sentence']}")
+    terminal.line(f"{terminal.paint(word(document['exit']), COLORS.get(document['exit'], 'yellow'), 'bold')}  {document['sentence']}")
