@@ -3,6 +3,7 @@
 import pytest
 from app_recording import ID, Recording, explanation, violated
 from test_app import spec_of
+from test_cli import ordeal
 
 from ordeal.app.declared import steps
 from ordeal.app.declared.declaration import App
@@ -400,3 +401,38 @@ def test_a_copied_marker_is_allowed_only_where_its_aborted_input_is(promise, has
     recording.transaction([0], 3)
     found = recording.assess(promise, aborted=has_aborted_input, copied_markers=1)
     assert found.verdict == verdict and "markers as records" in " ".join([*found.doubts, *found.notes()])
+
+
+@pytest.mark.parametrize("shards", [1, 4, 6, steps.SHARDS_MAX])
+def test_each_step_is_in_one_shard_and_the_shards_are_of_similar_size(shards):
+    apis = ["Produce", "Fetch", "TxnOffsetCommit", "EndTxn", "AddOffsetsToTxn", "OffsetFetch", "Heartbeat", "JoinGroup", "SyncGroup"]
+    listed = steps.listed(App(service_commands={"db": "x"}), {"": apis}, {"": ["a", "b"]})
+    parts = [[step for step in listed if steps.is_in_shard(step, index, shards)] for index in range(1, shards + 1)]
+    assert sorted(step for part in parts for step in part) == sorted(listed)
+    assert min(map(len, parts)) > 0 and max(map(len, parts)) <= 2 * len(listed) / shards
+
+
+def test_a_shard_must_run_all_of_its_own_steps_and_no_others():
+    runs = [StepRun("kill", "", "", 1, 2), StepRun("pause", "", step_runner.OF_OTHER_SHARD)]
+    assert not step_runner.doubts_of(runs, ["kill", "pause", "1/2"], False)
+    late = [*runs, StepRun("scale-out", "", step_runner.NO_TIME)]
+    assert step_runner.doubts_of(late, ["all", "1/2"], False) == ["the step scale-out was not reached: the time was up"]
+    assert not step_runner.doubts_of(late, ["all", "1/2"], True)
+
+
+@pytest.mark.parametrize(
+    ("arguments", "message"),
+    [
+        ("--shard 1/2", "this trial has none"),
+        ("--app true --plan app --jobs 2", "this trial has none"),
+        ("--app true --shard 3/2", "write I/N"),
+        ("--app true --shard 1/9 --jobs 2", "give 18 trials"),
+        ("--app true --app-steps 1/2 --jobs 2", "already name a shard"),
+        ("--app true --app-steps 1/2,2/2", "write one shard"),
+        ("--app true --app-steps 0/2", "write one shard"),
+        ("--app true --app-sink file:/var/dump --jobs 2", "would share a service"),
+    ],
+)
+def test_steps_that_cannot_be_divided_are_rejected_before_anything_runs(tmp_path, arguments, message):
+    done = ordeal("run", "--testbed", "loopback", *arguments.split(), runs=tmp_path)
+    assert done.returncode == 64 and message in done.stderr and not list(tmp_path.glob("*-app*")), done.stderr

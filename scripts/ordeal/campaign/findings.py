@@ -52,6 +52,9 @@ def conclude(rows: Collection[Row], noun: str, directory: Path, terminal: Termin
     write_junit(decisive + lossy, count(len(rows), noun), unmet or ("" if rows else "nothing was run"), directory)
     show(terminal, found + lossy)
     terminal.lines([unmet] * bool(unmet))
+    of_steps = _steps_of(rows)
+    if of_steps:
+        terminal.line(f"reached {len(of_steps['reached_steps'])} of {count(sum(map(len, of_steps.values())), 'step')}")
     totals = ", ".join(f"{many:,} {word}" for word, many in counts.items() if many) or "nothing was run"
     totals += "".join(f"; WARNING: the application lost inputs in {one['runs']:,} of those that passed" for one in lossy)
     terminal.line(f"{count(len(rows), noun)}: {totals} · {paths.shown(directory)}")
@@ -59,7 +62,14 @@ def conclude(rows: Collection[Row], noun: str, directory: Path, terminal: Termin
     if code == PASS and is_tolerated:
         terminal.line(f"no violation was found, and at most {inconclusive_max:.0%} of the {noun}s were inconclusive")
     terminal.lines([f"  next: {finding['again']}" for finding in found if finding["exit"] == code and "again" in finding][:1])
-    return {"exit": code, **counts, "findings": found}
+    return {"exit": code, **counts, "findings": found, **of_steps}
+
+
+def _steps_of(rows: Iterable[Row]) -> dict[str, list[str]]:
+    """Joins the shards of an application's steps. Each lists all steps, and whether it has reached them."""
+    listed = [item for row in rows for item in row.get("steps", {}).items()]
+    reached = {name for name, is_reached in listed if is_reached}
+    return {"reached_steps": sorted(reached), "other_steps": sorted({name for name, _ in listed} - reached)} if listed else {}
 
 
 def write_junit(found: list[Row], total: str, unmet: str, directory: Path) -> None:

@@ -3,6 +3,7 @@
 import json
 
 from ordeal import runs
+from ordeal.campaign import step_shards
 from ordeal.cli import Parser
 from ordeal.targets.external.consent import DryRun
 from ordeal.toolchain import build
@@ -20,6 +21,7 @@ def parser() -> Parser:
                "  ./ordeal run --time 2m --nodes 5 --rate 20000 --set log.segment.bytes=1048576")
     options.add_trial_options(p)
     options.add_scenario_option(p)
+    step_shards.add_options(p)
     return p
 
 
@@ -32,6 +34,8 @@ def main(arguments, terminal) -> int:
             app_preview.show(preview["app"], terminal)
             if "dry_run" not in spec.target_options:  # otherwise, the target lists what it would disturb
                 raise DryRun
+        if arguments.shard or arguments.jobs:
+            return step_shards.run(spec, arguments, terminal)
         trial = Trial(spec, terminal)
         code = trial.run()
     except DryRun as ended:

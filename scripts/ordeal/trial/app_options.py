@@ -32,7 +32,12 @@ def apply(spec: Spec, arguments: argparse.Namespace, plan: plans.Plan) -> None:
         spec.app["steps"] = spec.app["steps"] or [steps.ALL]
         spec.plan_name, spec.plan_text, spec.faults = written.name, written.text, list(steps.VERBS)
         spec.repeats_app_steps = arguments.time is not None or written.time_s is not None
-        spec.time_s = spec.time_s if spec.repeats_app_steps else steps.TIME_S + steps.ALWAYS_S * max(1, len(spec.app["stages"]))
+        spec.time_s = spec.time_s if spec.repeats_app_steps else _time_limit_s(spec.app["steps"], max(1, len(spec.app["stages"])))
+
+
+def _time_limit_s(patterns: list[str], stages: int) -> float:
+    shard = steps.shard_in(patterns)
+    return max(steps.TIME_S + steps.ALWAYS_S * stages, steps.EVERY_STEP_S * stages // shard[1] if shard else 0)
 
 
 def _has_only_app_steps(plan: plans.Plan) -> bool:

@@ -8,6 +8,7 @@ from ordeal.app.checking.causes import SLACK_MS, Causes
 from ordeal.app.checking.checks import Finding
 from ordeal.app.checking.disruptions import Row
 from ordeal.app.checking.properties import DIVERTED, LOST, OF_RECOVERY, Property
+from ordeal.app.declared.steps import NO_TIME
 from ordeal.app.recorded.evidence import StepRun
 from ordeal.terminal import count
 
@@ -78,7 +79,8 @@ class StepResults:
         reasons = dict.fromkeys(run.missed for run in self._evidence.steps if run.name not in reached)
         others = f"; the report lists the others ({'; '.join(reasons)})" if reasons else ""
         remarks = (f"in {count(many, 'step')}, {text}" for text, many in _remarks(self._evidence.steps).items())
-        return [f"reached {len(reached)} of {count(len(names), 'step')}{others}", *remarks] if names else []
+        advice = ["to run every step, use --jobs N or --shard I/N without --time"] if NO_TIME in reasons else []
+        return [f"reached {len(reached)} of {count(len(names), 'step')}{others}", *advice, *remarks] if names else []
 
 
 def _remarks(runs: list[StepRun]) -> Counter[str]:

@@ -2,6 +2,8 @@
 
 import itertools
 import random
+import re
+import zlib
 from collections.abc import Collection, Iterable, Mapping
 from typing import NamedTuple
 
@@ -17,6 +19,10 @@ RATE = 100  # inputs per second after the warm-up, by default. A step holds a re
 ALWAYS = ("sigterm", "leader-failover", "too-large", "restart-before", "coordinator-loading", "unavailable", "outage",
           "EndTxn:pause-after", "OffsetCommit:pause-after")  # fmt: skip
 ALWAYS_S = 420  # the most that they may take per stage
+NO_TIME = "the time was up"
+SHARD = re.compile(r"(\d{1,9})/(\d{1,9})")  # the pattern I/N
+SHARDS_MAX = 16  # with more, some would have too few steps for a verdict
+EVERY_STEP_S = 3600  # the most that all steps of a stage may take together
 OF_REQUESTS = {
     "kill-before": "the instance is killed before {request} reaches the broker",
     "permanent-error": "{request} fails with {permanent}",
@@ -132,7 +138,18 @@ def always_runs(name: str) -> bool:
 
 def included(patterns: Collection[str]) -> list[str]:
     """A pattern that begins with a minus leaves steps out. If all of them do, every other step runs."""
-    return [pattern for pattern in patterns if not pattern.startswith("-")] or [ALL]
+    return [pattern for pattern in patterns if not pattern.startswith("-") and not SHARD.fullmatch(pattern)] or [ALL]
+
+
+def shard_in(patterns: Collection[str]) -> tuple[int, int] | None:
+    return next(((int(found[1]), int(found[2])) for found in map(SHARD.fullmatch, patterns) if found), None)
+
+
+def is_in_shard(step: Step, index: int, shards: int) -> bool:
+    """Depends only on the step, so that shards agree even if their warm-ups have seen different requests."""
+    kinds = [(api, failure) for api in APIS for failure in OF_REQUESTS if failure in APIS[api].failures]
+    kinds += [("", failure) for failure in (*OF_INSTANCES, *OF_BROKERS, *OF_SERVICES)]
+    return (kinds.index((step.api, step.failure)) + zlib.crc32((step.stage + step.subject).encode())) % shards == index - 1
 
 
 def is_left_out(name: str, patterns: Collection[str]) -> bool:
@@ -172,7 +189,10 @@ def listed(app: App, apis: Mapping[str, Collection[str]], topics: Mapping[str, C
 
 def check_patterns(app: App) -> None:
     stages = list(app.stages) or [""]
-    for pattern in (one.removeprefix("-") for one in app.steps):
+    index, shards = shard_in(app.steps) or (1, 1)
+    if not 1 <= index <= shards <= SHARDS_MAX or len(list(filter(SHARD.fullmatch, app.steps))) > 1:
+        raise usage(f"app.steps: write one shard as I/N, where I is from 1 to N and N is at most {SHARDS_MAX}", HELP)
+    for pattern in (one.removeprefix("-") for one in app.steps if not SHARD.fullmatch(one)):
         topics = ["", pattern.rpartition(":")[2]] if pattern.count(":") > 1 else []  # the warm-up shows which exist
         names = [step.name for step in listed(app, dict.fromkeys(stages, APIS), dict.fromkeys(stages, topics))]
         if not any(matches(name, pattern) for name in names):

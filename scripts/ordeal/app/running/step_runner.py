@@ -5,7 +5,7 @@ import time
 from typing import Any
 
 from ordeal.app.declared import steps
-from ordeal.app.declared.steps import Step
+from ordeal.app.declared.steps import NO_TIME, Step
 from ordeal.app.recorded.evidence import Diversion, Stall, StepRun
 from ordeal.app.running.liveness import Liveness
 from ordeal.app.running.progress import Progress
@@ -20,8 +20,8 @@ from ordeal.errors import usage
 from ordeal.situations.outcomes import NotReached
 from ordeal.testbed.app_hosts import instance_on
 
-NO_TIME, NOT_RECOVERED = "the time was up", "the application had not recovered from"
-LEFT_OUT = "it was left out with --app-steps"
+NOT_RECOVERED = "the application had not recovered from"
+LEFT_OUT, OF_OTHER_SHARD = "it was left out with --app-steps", "it belongs to another shard"
 WARM_UP = "the rebalances of the warm-up"
 TRAFFIC_S = 3  # an interval in which dead letters are counted
 POLL_S, ACTIVE_NS = 0.1, 5 * 10**8
@@ -34,12 +34,13 @@ NEED_COMMITS = ("Produce:permanent-error", "invalid-record", "Produce:unavailabl
 def doubts_of(runs: list[StepRun], patterns: list[str], has_own_time: bool) -> list[str]:
     """A pattern must have a step that was reached, and a stall must not have ended the steps, even if it was over later.
 
-    Only a time that the user has set may leave out one of the steps that always run.
+    Only a time that the user has set may leave out one of the steps that always run. In a shard, those are all of its steps.
     """
+    runs, is_shard = [run for run in runs if run.missed != OF_OTHER_SHARD], steps.shard_in(patterns)
     selections = [[run for run in runs if steps.matches(run.name, pattern)] for pattern in steps.included(patterns)]
     missed = [some[0] for some in selections if some and all(run.missed for run in some)]
     if not has_own_time:
-        missed += [run for run in runs if run.missed == NO_TIME and steps.always_runs(run.name)]
+        missed += [run for run in runs if run.missed == NO_TIME and (is_shard or steps.always_runs(run.name))]
     doubts = list(dict.fromkeys(f"the step {run.name} was not reached: {run.missed}" for run in missed))
     return doubts + [f"the steps ended early, because {run.missed}" for run in runs if run.missed.startswith(NOT_RECOVERED)][:1]
 
@@ -53,7 +54,9 @@ class StepRunner:
         self._faults = StepFaults(processes, wire, recovery, progress, feed)
         self._repeats, self._chance = spec.repeats_app_steps, random.Random(spec.seed)
         self._ends_at_stall, selected = spec.fail_fast, self._selected(spec.seed)
-        self._left_out = [step for step in selected if steps.is_left_out(step.name, self._app.steps)]
+        self._shard = steps.shard_in(self._app.steps)
+        self._left_out = {step: OF_OTHER_SHARD for step in selected if self._shard and not steps.is_in_shard(step, *self._shard)}
+        self._left_out |= {step: LEFT_OUT for step in selected if steps.is_left_out(step.name, self._app.steps)}
         self._steps = [step for step in selected if step not in self._left_out]
         self._queue = list(self._steps)
         self.stalls: list[Stall] = []
@@ -101,7 +104,7 @@ class StepRunner:
             self._queue = [step for step in self._chance.sample(self._steps, len(self._steps)) if step.name in reached]
         self._queue = [step for step in self._queue if DURATIONS_S.get(step.failure, 0) < left_s]
         is_late = time.monotonic() - self._began - self.extra_s > steps.TIME_S
-        if not self._repeats and steps.included(self._app.steps) == [steps.ALL] and is_late:
+        if not (self._repeats or self._shard) and steps.included(self._app.steps) == [steps.ALL] and is_late:
             self._queue = [step for step in self._queue if steps.always_runs(step.name)]
         if not self._queue or not (self._runs or self._await_recovery(deadline)):
             return False
@@ -204,4 +207,4 @@ class StepRunner:
         self._monitor.observers.remove(self)
         begun = {run.name for run in self._runs}
         missed = [StepRun(step.name, step.description, self._obstacle) for step in self._steps if step.name not in begun]
-        return [*self._runs, *missed, *(StepRun(step.name, step.description, LEFT_OUT) for step in self._left_out)]
+        return [*self._runs, *missed, *(StepRun(step.name, step.description, why) for step, why in self._left_out.items())]
