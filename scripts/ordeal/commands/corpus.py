@@ -14,7 +14,7 @@ from ordeal.errors import HARNESS, PASS, UNKNOWN, VIOLATION, meant, usage, worst
 from ordeal.terminal import count, seconds
 from ordeal.toolchain import build
 from ordeal.trial import verdict
-from ordeal.validation import corpus, corpus_real, kafka_corpus, regression
+from ordeal.validation import corpus, corpus_real, kafka_corpus
 
 COLOURS = {corpus.CAUGHT: "green", corpus.MISSED: "red"}
 RECORD = paths.ROOT / "docs" / "corpus.json"
@@ -49,6 +49,8 @@ def parser() -> Parser:
 
 def main(arguments, terminal) -> int:
     if arguments.against is not None:
+        from ordeal.validation import regression  # --help must work before Jinja is installed
+
         return regression.run(arguments, terminal)
     if arguments.kafka:
         return published(arguments, terminal)
