@@ -31,7 +31,6 @@ script:
   - kill: first
   - rejoin: {node: second, listener: control}
   - {wait: "leads(second, t/0) and end(second, t/0) == 3", message: the eligible replica leads}
-  - heal_all: true
   - start: first
   - {wait: whole(), message: the ISR is complete}
   - send: {topic: t, count: 3}

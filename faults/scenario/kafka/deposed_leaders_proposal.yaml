@@ -31,6 +31,7 @@ script:
   - send: {topic: t, count: 3}
   - {wait: "acked() == 6 and not fenced(first)", message: it has acknowledged records that the others lack}
   - delay: {as: response, api: AlterPartition, reply: true, from: controller(), to: first, by: 1ms, count: 1000}
+  - {expect: "isr(t/0) == {second} and not fenced(joiner)", message: only its epoch is against the proposal}
   - release: proposal
   - {wait: "held(response) > 0", message: the controller has handled the proposal}
   - run: 1s

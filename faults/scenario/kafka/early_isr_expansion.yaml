@@ -49,7 +49,7 @@ script:
   - release: copy
   - {wait: "held(response) > 0", message: the leader has handled its fetch}
   - run: 1s  # a faulty leader adds it to the ISR
+  - {expect: "leader(t/0) == second and not fenced(lacking)", message: nothing else has kept it out}
   - kill: second
   - {wait: "leads(lacking, t/0) or leads(slow, t/0)", message: a third leader is elected}
-  - heal_all: true
   - send: {topic: t, count: 5}

@@ -33,5 +33,4 @@ script:
   - {wait: "joiner in isr(t/0)", message: it has joined}
   - kill: first
   - {wait: "leads(joiner, t/0)", message: it leads}
-  - heal_all: true
   - send: {topic: t, count: 3}

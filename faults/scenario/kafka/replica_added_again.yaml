@@ -26,7 +26,7 @@ script:
   - move: {partition: t/0, to: "{first, second, returning}", first: returning}
   - {wait: "held(copy) > 0 and end(returning, t/0) == 0", message: the leader has handled the fetch of the empty replica}
   - run: 1s  # a faulty leader adds it to the ISR
+  - {expect: "leader(t/0) == first and not fenced(returning)", message: nothing else has kept it out}
   - kill: first
-  - {wait: "leader(t/0) in {second, returning}", message: another leader is elected}
-  - heal_all: true
+  - {wait: "leads(second, t/0) or leads(returning, t/0)", message: another leader is elected}
   - send: {topic: t, count: 5}

@@ -7,7 +7,7 @@ cluster:
   nodes: 3
   set:
     process.roles: broker
-    broker.session.timeout.ms: 3000
+    broker.session.timeout.ms: 60000  # Ordeal's broker sends no heartbeats while its metadata is late
     broker.heartbeat.interval.ms: 500
     auto.leader.rebalance.enable: false
     replica.lag.time.max.ms: 60000
@@ -47,4 +47,6 @@ script:
   - elect: {partition: t/0}
   - {wait: "leads(truncated, t/0)", message: the in-sync replica without the record leads}
   - heal_all: true
+  - let: {before: acked()}
   - send: {topic: t, count: 3}
+  - {wait: "leader(t/0) == truncated and acked() >= before + 3", message: the other replicas have followed it}

@@ -25,6 +25,7 @@ script:
   - {wait: "not (joiner in isr(t/0))", message: a follower is fenced}
   - rejoin: {node: joiner, listener: control}
   - {wait: "held(proposal) > 0 and not fenced(joiner)", message: the leader proposes it for the ISR}
+  - let: {proposed_in: epoch(t/0)}
   - cut: {from: joiner, to: "{first, third}"}
   - kill: joiner
   - disk: {node: joiner, fault: wipe}
@@ -35,6 +36,7 @@ script:
   - release: proposal
   - {wait: "held(response) > 0", message: the controller has handled the proposal}
   - run: 1s
+  - {expect: "epoch(t/0) == proposed_in and third in isr(t/0)", message: nothing else has outdated the proposal}
   - if: joiner in isr(t/0)
     then:
       - isolate: {node: first, listener: control}

@@ -36,5 +36,4 @@ script:
   - hold: {as: stalled, api: Fetch, from: third, to: second, count: 1000}
   - kill: "{first, second}"
   - {wait: "leads(third, t/0) and end(third, t/0) == 3", message: the shorter replica leads}
-  - heal_all: true
   - send: {topic: t, count: 3}
