@@ -16,6 +16,7 @@ extra_css:
 exclude_docs: |
   /examples/app/*/target/
   /examples/app/go/service
+  /examples/fixes/target/
   __pycache__/
 
 markdown_extensions:

@@ -1,0 +1,41 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<!-- Tests of three defects, against Apache Kafka's published jars. `mvn test` fails; -Dfix=FILE.btm loads a rule that fixes one of them. -->
+<project xmlns="http://maven.apache.org/POM/4.0.0">
+  <modelVersion>4.0.0</modelVersion>
+  <groupId>example</groupId>
+  <artifactId>fixes</artifactId>
+  <version>1</version>
+  <properties>
+    <kafka.version>4.4.0</kafka.version>
+    <byteman.version>4.0.26</byteman.version>
+    <buildDirectory>target</buildDirectory>
+    <maven.compiler.release>17</maven.compiler.release>
+    <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
+  </properties>
+  <dependencies>
+    <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka_2.13</artifactId><version>${kafka.version}</version></dependency>
+    <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><version>5.14.5</version></dependency>
+    <dependency><groupId>org.mockito</groupId><artifactId>mockito-core</artifactId><version>5.20.0</version></dependency>
+  </dependencies>
+  <build>
+    <directory>${buildDirectory}</directory>
+    <plugins>
+      <plugin><artifactId>maven-resources-plugin</artifactId><version>3.3.1</version></plugin>
+      <plugin><artifactId>maven-compiler-plugin</artifactId><version>3.13.0</version></plugin>
+      <plugin><artifactId>maven-surefire-plugin</artifactId><version>3.5.2</version></plugin>
+    </plugins>
+  </build>
+  <profiles>
+    <profile>
+      <id>fix</id>
+      <activation><property><name>fix</name></property></activation>
+      <properties>
+        <byteman.jar>${settings.localRepository}/org/jboss/byteman/byteman/${byteman.version}/byteman-${byteman.version}.jar</byteman.jar>
+        <argLine>"-javaagent:${byteman.jar}=script:${fix}"</argLine>
+      </properties>
+      <dependencies>
+        <dependency><groupId>org.jboss.byteman</groupId><artifactId>byteman</artifactId><version>${byteman.version}</version></dependency>
+      </dependencies>
+    </profile>
+  </profiles>
+</project>
