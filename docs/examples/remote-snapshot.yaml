@@ -4,6 +4,6 @@ description: >-
   idempotent producers. No fault is injected.
 cluster: {config: {remote.log.storage.system.enable: true}}
 workload: {name: log, rate: 50, producers: 1, consumers: 1}
-situations: [retry-after-failover, retried-batches, overtaken-batch, new-producer-epoch]
+situations: [retry-after-failover, overtaken-batch, new-producer-epoch]
 rounds: [idle]
-time: 60s
+time: 30s
