@@ -94,6 +94,10 @@ nav:
       - evidence/correct-programs.md
       - evidence/known-bugs.md
       - evidence/findings.md
+      - Draft reports:
+          - examples/fixes/skipped-epoch.md
+          - examples/fixes/remote-snapshot.md
+          - examples/fixes/KAFKA-20734.md
       - evidence/kafka-bugs.md
       - evidence/ground-truth.md
       - evidence/simulation.md

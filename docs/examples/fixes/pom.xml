@@ -1,5 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Tests of three defects, against Apache Kafka's published jars. `mvn test` fails; -Dfix=FILE.btm loads a rule that fixes one of them. -->
+<!-- Tests of three defects, against Apache Kafka's published jars. `mvn test` fails; -Dfix=FILE.btm loads a rule that fixes one of them.
+     The tests use internal classes, some of which are in other packages before 4.4. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>example</groupId>
@@ -8,7 +9,6 @@
   <properties>
     <kafka.version>4.4.0</kafka.version>
     <byteman.version>4.0.26</byteman.version>
-    <buildDirectory>target</buildDirectory>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>
@@ -18,7 +18,6 @@
     <dependency><groupId>org.mockito</groupId><artifactId>mockito-core</artifactId><version>5.20.0</version></dependency>
   </dependencies>
   <build>
-    <directory>${buildDirectory}</directory>
     <plugins>
       <plugin><artifactId>maven-resources-plugin</artifactId><version>3.3.1</version></plugin>
       <plugin><artifactId>maven-compiler-plugin</artifactId><version>3.13.0</version></plugin>
