@@ -1,46 +1,13 @@
-"""Runs the commands of the tutorial and the guides as they are written, in an empty directory with `ordeal` on the PATH."""
+"""Runs the commands of the tutorial and the guides. Those that need Apache Kafka are in kafka/test_kafka_manual.py."""
 
-import os
 import re
-import shlex
 import shutil
-import subprocess
 
 import pytest
-from harness import ROOT, TRIAL_TIMEOUT_S, command, environment, row, told, verdict
+from harness import row, verdict
+from manual import DOCS, FAIL, PASS, Reader
 
-DOCS = ROOT / "docs"
-PASS, FAIL = 0, 1
-
-
-class Reader:
-    """A user who follows one page."""
-
-    def __init__(self, page, directory):
-        self.text = (DOCS / page).read_text()
-        self.directory = directory
-        self.runs = directory / "runs"
-        launcher = directory / "bin" / "ordeal"
-        launcher.parent.mkdir()
-        launcher.write_text(f'#!/bin/sh\nexec {shlex.join(command())} "$@"\n')
-        launcher.chmod(0o755)
-        self.environment = environment(self.runs, PATH=f"{launcher.parent}:{os.environ['PATH']}")
-        for name, content in re.findall(r"Save this as `(.+?)`:\n\n```\w*\n(.*?)```", self.text, re.DOTALL):
-            (directory / name).write_text(content)
-
-    def commands(self):
-        blocks = re.findall(r"^```(\w*)\n(.*?)^```", self.text, re.DOTALL | re.MULTILINE)
-        return [line for language, block in blocks if language in ("", "bash") for line in block.splitlines()]
-
-    def run(self, line, expected):
-        done = subprocess.run(
-            ["bash", "-c", line], cwd=self.directory, env=self.environment, capture_output=True, text=True, timeout=TRIAL_TIMEOUT_S
-        )
-        assert done.returncode == expected, f"{line}\n{told(done)}"
-        return done.stdout
-
-    def lost_writes(self):
-        return row(verdict(self.runs), "lost-write")
+from ordeal import paths
 
 
 @pytest.mark.long
@@ -92,3 +59,28 @@ def test_the_guide_to_simulation(tmp_path):
     stored = re.search(r"next: .* replay (\S+)", reader.run(search, FAIL))[1]
     for line, code in ((replay, FAIL), (trace, FAIL), (shrink, 0), (shrunk, FAIL), (scripted, PASS)):
         reader.run(line.replace("found/seed-N", stored), code)
+
+
+@pytest.mark.long
+def test_the_guide_to_fixes_simulates_two_mutations(tmp_path):
+    reader = Reader("guides/compare.md", tmp_path)
+    assert re.search(r"B IS BETTER .* lost-write\.\n.* simulations of A", reader.run(reader.command_with("--mutate"), PASS))
+
+
+@pytest.mark.long
+def test_the_guide_to_fixes_finds_a_bad_commit(tmp_path):
+    """The second of three commits builds a broker and a simulator with a mutation."""
+    reader, bug = Reader("guides/compare.md", tmp_path), "repl.truncate_to_hw"
+    git = "git -c user.name=test -c user.email=test@example.invalid -c commit.gpgsign=false"
+    reader.run("git init", 0)
+    for subject, options in (("good", ""), ("first bad", f"--mutate {bug}"), ("later", f"--mutate {bug}")):
+        build = "".join(
+            f"printf '#!/bin/sh\\nexec {paths.binary(name)} \"$@\" {options}\\n' > {name} && chmod +x {name}\n"
+            for name in ("ordeal-broker", "ordeal-sim")
+        )
+        (tmp_path / "build.sh").write_text(f"#!/bin/sh\n{build}")
+        reader.run(f"chmod +x build.sh && git add build.sh && {git} commit --allow-empty -m '{subject}'", 0)
+    reader.run("git bisect start HEAD HEAD~2", 0)
+    line = reader.command_with("git bisect").replace("/builds/good ./dist", "default ./ordeal-broker").replace("/bugs/loss.yaml", bug)
+    assert "B IS WORSE" in reader.run(line, 0)
+    assert reader.run("git log -1 --format=%s refs/bisect/bad", 0) == "first bad\n"
