@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from ordeal.compare import sides
+from ordeal.compare import run_options, sides
 from ordeal.compare.stored_case import StoredCase
 from ordeal.errors import USAGE, OrdealError
 from ordeal.targets.kafka import byteman, class_load_log, kafka_files, patch_evidence, patched_build, patches
@@ -216,4 +216,5 @@ def test_a_side_names_patches(tmp_path, monkeypatch, side, options):
     [("--acks 1", "--kafka-version 4.3.1 --kafka-patch old"), ("--kafka-patch new", "--kafka-version 4.3.1"), ("--kafka-home dir", "")],
 )
 def test_the_patch_of_a_case_goes_with_its_build(own, left):
-    assert StoredCase("", [], ["--kafka-version", "4.3.1", "--kafka-patch", "old"]).options_beside(own.split()) == left.split()
+    beside = StoredCase("", [], ["--kafka-version", "4.3.1", "--kafka-patch", "old"]).options_beside([run_options.parse(own.split())])
+    assert run_options.parse(beside) == run_options.parse(left.split())

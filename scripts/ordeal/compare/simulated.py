@@ -1,5 +1,6 @@
 """Compares two builds or mutations of Ordeal's broker by simulations, which take a fraction of a second each."""
 
+import argparse
 import dataclasses
 import functools
 import shlex
@@ -10,12 +11,14 @@ from ordeal import paths, targets
 from ordeal.campaign.documents import Row
 from ordeal.campaign.jobs import Job, Site
 from ordeal.campaign.runner import Runner
+from ordeal.compare import run_options
 from ordeal.compare.comparison import Comparison, Outcome
-from ordeal.errors import PASS, USAGE, VIOLATION, OrdealError
+from ordeal.config import catalog
+from ordeal.errors import HARNESS, PASS, USAGE, VIOLATION, OrdealError
+from ordeal.reports.invariants import TITLES as INVARIANTS
 from ordeal.simulation.jobs import Source
 
 PROGRAM = "ordeal-sim"
-LIMIT_S = 30
 PAIRS_MAX = 24
 
 
@@ -36,48 +39,45 @@ class Simulations:
         return Job(key, seed, functools.partial(_simulate, dataclasses.replace(self.source, seed=seed), key))
 
 
-def source_of(options: list[str]) -> Source | None:
+def source_of(given: argparse.Namespace) -> Source | None:
     """Returns None if the options of `ordeal run` have one that a simulation would not honor, or name a build without its simulator."""
-    words = [part for word in options for part in (word.split("=", 1) if word.startswith("--") else [word])]
     passed, command = list[str](), list[str]()
-    for option, value in zip(words[::2], [*words[1::2], ""], strict=False):
-        if option in ("--mutate", "--scenario"):
-            passed += [option, value]
-        elif option == "--broker-binary" and (simulator := _simulator_beside(Path(value))):
+    for _, flag, value in run_options.given_in(given):
+        if flag in ("--mutate", "--scenario") and value:
+            passed += [flag, value]
+        elif flag == "--broker-binary" and (simulator := _simulator_beside(Path(given.broker_binary))):
             command = [str(simulator)]
-        elif (option, value) != ("--target", targets.DEFAULT):
+        elif (flag, value) != ("--target", targets.DEFAULT):
             return None
-    return Source(passed if "--scenario" in passed else [*passed, "--small"], command=command).with_files()
+    return Source(passed if given.scenario else [*passed, "--small"], command=command).with_files()
 
 
 def _simulator_beside(broker: Path) -> Path | None:
-    """An older simulator may lack the change that is tested."""
+    """An older simulator may lack the change that is tested. A newer one may too: neither program records its sources."""
     simulator = broker.with_name(PROGRAM)
     is_of_build = broker.name == "ordeal-broker" and simulator.is_file() and simulator.stat().st_mtime >= broker.stat().st_mtime
     return simulator if is_of_build else None
 
 
 def compare(a: Simulations, b: Simulations, seeds: range, runner: Runner, resolution: float) -> Comparison:
-    comparison, deadline = Comparison(resolution, unit="simulation"), time.monotonic() + LIMIT_S
+    """Only the user's budget limits the time, so that equal seeds give the same result on any machine."""
+    comparison, checked = Comparison(resolution, unit="simulation"), _properties()
     for seed in seeds[:PAIRS_MAX]:
         jobs = [side.job(seed) for side in (a, b)]
         rows = {row["job"]: row for row in runner.run(jobs, timed=False)}
         of_a, of_b = (rows[job.key] for job in jobs)
-        if USAGE in (of_a["exit"], of_b["exit"]):
+        if USAGE in (exits := (of_a["exit"], of_b["exit"])):
             break
-        names = frozenset(of_a["violated"] + of_b["violated"])
-        comparison.pairs.append((_outcome(of_a, names), _outcome(of_b, names)))
-        if is_decided(comparison) or time.monotonic() > min(deadline, runner.deadline):
+        comparison.pairs.append((_outcome(of_a, checked), _outcome(of_b, checked)))
+        # A simulator that hangs would take minutes for each further seed.
+        if comparison.difference() or HARNESS in exits or time.monotonic() > runner.deadline:
             break
     return comparison
 
 
-def is_decided(comparison: Comparison) -> bool:
-    """Equal results decide nothing, because the simulator replaces part of the broker.
-
-    Only the test of any violation counts. Those of single properties are corrected only for the properties that were violated.
-    """
-    return comparison.findings()[0].clear
+def _properties() -> frozenset[str]:
+    """A simulation reports only what it has violated, so the p-values are corrected for everything that it can violate."""
+    return frozenset({*INVARIANTS, *(name for _, name, _ in catalog.printed_table("ordeal-check", "--properties"))})
 
 
 def _simulate(source: Source, key: str, site: Site) -> Row:
@@ -92,4 +92,5 @@ def _simulate(source: Source, key: str, site: Site) -> Row:
 def _outcome(row: Row, checked: frozenset[str]) -> Outcome:
     undecided = row["exit"] != PASS and not row["violated"]
     excluded = row["sentence"] if undecided else ""
-    return Outcome(row["seed"], frozenset(row["violated"]), checked, excluded, undecided, directory=row["folder"])
+    violated = frozenset(row["violated"])  # another build may have further properties
+    return Outcome(row["seed"], violated, checked | violated, excluded, undecided, directory=row["folder"])
