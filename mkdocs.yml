@@ -16,6 +16,7 @@ extra_css:
 exclude_docs: |
   /examples/app/*/target/
   /examples/app/go/service
+  /examples/fixes/target/
   __pycache__/
 
 markdown_extensions:
@@ -94,6 +95,10 @@ nav:
       - evidence/correct-programs.md
       - evidence/known-bugs.md
       - evidence/findings.md
+      - Draft reports:
+          - examples/fixes/skipped-epoch.md
+          - examples/fixes/remote-snapshot.md
+          - examples/fixes/KAFKA-20734.md
       - evidence/kafka-bugs.md
       - evidence/ground-truth.md
       - evidence/simulation.md
