@@ -1,10 +1,11 @@
 """The regression suite for leader epochs on Apache Kafka."""
 
 import json
+import shlex
 from pathlib import Path
 
 import pytest
-from harness import ordeal, told
+from harness import ROOT, ordeal, told
 
 from ordeal.validation import kafka_bugs, replication_bugs
 
@@ -32,9 +33,11 @@ def test_trials_that_share_a_cluster_have_their_own_evidence(tmp_path):
 
 
 @pytest.mark.long
-def test_the_newest_release_has_only_the_skipped_epoch(tmp_path):
-    done, rows = suite(tmp_path, "4.4.0")
-    assert {name: row["exit"] for name, row in rows.items() if row["exit"] != 0} == {"skipped-epoch": 1}, told(done)
+@pytest.mark.parametrize(("patch", "failing"), [("", {"skipped-epoch": 1}), ("docs/examples/fixes/skipped-epoch.btm", {})])
+def test_the_newest_release_has_only_the_skipped_epoch_and_its_fix_brings_no_other_bug(tmp_path, patch, failing):
+    done, rows = suite(tmp_path, shlex.join(["4.4.0", *([str(ROOT / patch)] if patch else [])]))
+    assert len(rows) == len(replication_bugs.BUGS), told(done)
+    assert {name: row["exit"] for name, row in rows.items() if row["exit"] != 0} == failing, told(done)
 
 
 @pytest.mark.long
