@@ -200,7 +200,9 @@ Result<FetchFigures> fetch(const Options& options) {
   properties.emplace_back("enable.auto.commit", "false");
   properties.emplace_back("auto.offset.reset", "earliest");
   properties.emplace_back("fetch.wait.max.ms", "50");
-  properties.emplace_back("queued.max.messages.kbytes", "262144");
+  // librdkafka stops fetching for up to a second when its queue is full, which would penalize the faster broker.
+  properties.emplace_back("queued.min.messages", "10000000");
+  properties.emplace_back("queued.max.messages.kbytes", "2097151");
   properties.insert(properties.end(), options.properties.begin(), options.properties.end());
   std::vector<TopicPartition> table;
   std::vector<client::RdConsumer::Position> positions;
