@@ -7,6 +7,7 @@ import json
 import shlex
 import time
 from collections.abc import Sequence
+from pathlib import Path
 
 from ordeal import capacity, facts, paths, targets
 from ordeal.campaign import ledger, runner, shards
@@ -46,7 +47,8 @@ def run(arguments: argparse.Namespace, terminal: Terminal) -> int:
     seeds = range(own.new_seed, own.new_seed + ATTEMPTS * (arguments.trials or 1), ATTEMPTS)
     cases = {bug: _case(bug, command) for bug, command in commands.items() if not obstacles[bug]}
     trials = [dataclasses.replace(case, seed=seed) for seed in seeds for case in dict.fromkeys(cases.values())]
-    terminal.line(f"ordeal regression suite · {target.title} · {count(len(cases), 'bug')} in {count(len(trials), 'trial')}")
+    title = _title(target)
+    terminal.line(f"ordeal regression suite · {title} · {count(len(cases), 'bug')} in {count(len(trials), 'trial')}")
     with runner.Runner(own, arguments, terminal) as campaign:
         campaign.jobs, campaign.terminal_of_trials = arguments.jobs or _clusters_at_once(target), progress.LiveOnly(terminal)
         queue = regression_trials.jobs_for(trials, may_share=isinstance(target, KafkaBroker) and target.mode == KRAFT)
@@ -60,7 +62,7 @@ def run(arguments: argparse.Namespace, terminal: Terminal) -> int:
         for bug, command in commands.items()
     ]
     command = shlex.join([paths.COMMAND, "corpus", "--against", arguments.against, *(["--bug", arguments.bug] if arguments.bug else [])])
-    document = describe(rows, target.title, command) | {"took_s": round(time.monotonic() - began, 1)}
+    document = describe(rows, title, command) | {"took_s": round(time.monotonic() - began, 1)}
     document |= {"versions": facts.versions() | target.versions(), "machine": facts.machine(campaign.directory)}
     page = write_all(campaign.directory, document)
     items = [{"item": row["id"], "exit": row["exit"] or PASS} for row in rows]
@@ -97,6 +99,12 @@ def _ready_target(spec: Spec, terminal: Terminal) -> Target:
     target = targets.find(spec.target)(spec)
     target.make_ready(terminal)
     return target
+
+
+def _title(target: Target) -> str:
+    """A result for a changed build must not read like one for its release."""
+    changes = [*target.spec.mutations, *(Path(patch).name for patch in target.spec.target_options.get("kafka_patch", ()))]
+    return " + ".join([target.title, *changes])
 
 
 def obstacle(bug: Bug, spec: Spec, target: Target) -> str:

@@ -112,6 +112,7 @@ BUGS = (
         "A reassignment ends with too few in-sync replicas.",
         "kafka.reassignment_below_min_isr",
         "move.ends_without_target",
+        needs_kraft=True,  # the checker reads reassignments from the metadata log
     ),
     Bug(
         ("KIP-392",),

@@ -17,7 +17,7 @@ def suite(runs, against, *more):
 
 def test_a_mutation_fails_in_the_row_of_its_bug_and_not_in_another(tmp_path):
     done, rows = suite(tmp_path, "--mutate repl.truncate_to_hw", "--bug", "KIP-101")
-    assert done.returncode == 1 and "violates a guarantee in the scenario of KAFKA-1211\n" in done.stdout, told(done)
+    assert done.returncode == 1 and "+ repl.truncate_to_hw violates a guarantee in the scenario of KAFKA-1211\n" in done.stdout, told(done)
     assert "lost-write" in rows["KAFKA-1211"]["reason"] and rows["KAFKA-3919"]["exit"] == 0
     cases = ElementTree.parse(tmp_path / "suite" / "junit.xml").iterfind("testsuite/testcase")
     assert {case.get("name"): [result.tag for result in case] for case in cases} == {"KAFKA-1211": ["failure"], "KAFKA-3919": []}
