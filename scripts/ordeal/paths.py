@@ -65,6 +65,12 @@ def shown(path: Path) -> str:
     return relative if len(relative) < len(str(path)) else str(path)
 
 
+def python_running(module: str) -> list[str]:
+    """Returns the command that runs a module of Ordeal. It sets no PYTHONPATH, which a user's application would inherit."""
+    search_path = [str(PACKAGE.parent), *map(os.path.abspath, sys.path)]
+    return [sys.executable, "-c", f"import runpy, sys; sys.path[:] = {search_path!r}; runpy.run_module({module!r}, run_name='__main__')"]
+
+
 def install_hint(package: str) -> str:
     """Returns the command that adds a package to Ordeal's own environment. On PyPI, the name `ordeal` is another project's."""
     import shlex

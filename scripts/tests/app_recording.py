@@ -6,6 +6,7 @@ from dataclasses import replace
 
 from ordeal.app import inputs
 from ordeal.app.checking.assessment import Assessment
+from ordeal.app.checking.copy_checks import CheckedCopy
 from ordeal.app.checking.disruptions import Disruptions
 from ordeal.app.declared.declaration import App, Destination
 from ordeal.app.logs import OFFSETS, TRANSACTIONS, Logs
@@ -95,10 +96,13 @@ class Recording:
     def evidence(self):
         return self.collector.collect(self.logs, self.collector.records(self.logs))
 
-    def assess(self, promise="", faults=(), wants_faults=False, **more):
+    def checked(self, promise="", faults=(), name="", **more):
         final = self.collector.collect_final(self.logs, self.collector.records(self.logs), [])
         evidence = replace(final, promise=promise, settle_s=1, **{"aborted": False} | more)
-        return Assessment(evidence, Disruptions({"t0_ns": 0, "t1_ns": 10**12, "faults": [*self.faults, *faults]}, []), wants_faults)
+        return CheckedCopy(evidence, Disruptions({"t0_ns": 0, "t1_ns": 10**12, "faults": [*self.faults, *faults]}, []), name)
+
+    def assess(self, promise="", faults=(), wants_faults=False, **more):
+        return Assessment([self.checked(promise, faults, **more)], wants_faults)
 
 
 def violated(assessment):

@@ -10,6 +10,7 @@ import pytest
 from app_recording import DECLARED, ID, Recording, explanation, violated
 
 from ordeal.app.checking.assessment import Assessment
+from ordeal.app.checking.copy_checks import CheckedCopy
 from ordeal.app.checking.disruptions import Disruptions
 from ordeal.app.declared import matching
 from ordeal.app.declared.declaration import SINK, App, Destination, Source
@@ -198,7 +199,7 @@ def test_evidence_is_read_as_it_was_written_and_corruption_is_reported(tmp_path)
     recording.commit(3)
     (tmp_path / "app").mkdir()
     stored.write(replace(recording.evidence(), settle_s=1), tmp_path)
-    assert violated(Assessment(stored.read(tmp_path), Disruptions({}, []), False)) == violated(recording.assess())
+    assert violated(Assessment([CheckedCopy(stored.read(tmp_path), Disruptions({}, []))], False)) == violated(recording.assess())
     (tmp_path / "app" / "evidence.json").write_text('{"schema": 1, "inputs": [3]}')
     with pytest.raises(OrdealError, match=r"evidence\.json cannot be read"):
         stored.read(tmp_path)

@@ -27,6 +27,7 @@ class Site:
     out: Path
     terminal: Terminal
     keep: Collection[Path] = ()  # the runs of earlier findings, which must not be replaced
+    is_shared: bool = False  # other trials may run beside this one
 
 
 @dataclasses.dataclass(frozen=True)
@@ -54,6 +55,8 @@ def drop_history(trial: Trial) -> Row:
 
 def _run_trial(name: str, spec: Spec, measure: Callable[[Trial], Row] | None, make: MakeTrial, site: Site) -> Row:
     spec = dataclasses.replace(deepcopy(spec), out=str(runs.vacate(site.out / name, site.keep)) if name else None)
+    if site.is_shared and spec.app and not spec.app.get("copies"):
+        spec.app["copies"] = 1
     row: Row = {"folder": spec.out}
 
     def run() -> None:

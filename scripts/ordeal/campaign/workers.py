@@ -106,8 +106,7 @@ def _receive(site: Site, future: futures.Future[Row]) -> Row:
 def _in_process(job: Job, site: Site, directory: str = ".") -> Row:
     with tempfile.NamedTemporaryFile(prefix="ordeal-job-") as scratch:
         (file := Path(scratch.name)).write_bytes(pickle.dumps((job, site.out, site.keep)))
-        modules = os.pathsep.join([str(paths.PACKAGE.parent), *sys.path])
-        done = children.run(["env", "-C", directory, f"PYTHONPATH={modules}", sys.executable, "-m", __name__, file])
+        done = children.run(["env", "-C", directory, *paths.python_running(__name__), file])
         if done.returncode != 0:
             raise OrdealError(f"the trial {job.key} exited with code {done.returncode}", detail=(done.stdout + done.stderr)[-4000:])
         if isinstance(value := pickle.loads(file.read_bytes()), OrdealError):
@@ -120,7 +119,7 @@ def _main(file: Path) -> None:
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     job, out, keep = pickle.loads(file.read_bytes())
     try:
-        file.write_bytes(pickle.dumps(job.run(Site(out, Terminal(), keep))))
+        file.write_bytes(pickle.dumps(job.run(Site(out, Terminal(), keep, is_shared=True))))
     except OrdealError as error:
         file.write_bytes(pickle.dumps(error))
 

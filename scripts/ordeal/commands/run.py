@@ -34,7 +34,7 @@ def main(arguments, terminal) -> int:
             app_preview.show(preview["app"], terminal)
             if "dry_run" not in spec.target_options:  # otherwise, the target lists what it would disturb
                 raise DryRun
-        if arguments.shard or arguments.jobs:
+        if arguments.shard:
             return step_shards.run(spec, arguments, terminal)
         trial = Trial(spec, terminal)
         code = trial.run()

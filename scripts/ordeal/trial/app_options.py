@@ -4,7 +4,7 @@ import argparse
 
 from ordeal import targets
 from ordeal.app.declared import steps
-from ordeal.app.running import wire
+from ordeal.app.running import copy_count, wire
 from ordeal.config import plans, scenarios
 from ordeal.config.addresses import LOOPBACK
 from ordeal.config.spec import Spec
@@ -16,6 +16,12 @@ DEFAULT_FOR = (targets.DEFAULT, "kafka")
 
 
 def apply(spec: Spec, arguments: argparse.Namespace, plan: plans.Plan) -> None:
+    _choose_steps(spec, arguments, plan)
+    if spec.app and spec.app["copies"] > 1 and (obstacle := copy_count.obstacle_in(spec)):
+        raise usage(f"app.copies: the application cannot run in several copies, because {obstacle}", steps.HELP)
+
+
+def _choose_steps(spec: Spec, arguments: argparse.Namespace, plan: plans.Plan) -> None:
     if steps.REQUEST in spec.all_faults:
         _check_requests(spec, plan)
     if not spec.app:
@@ -32,12 +38,7 @@ def apply(spec: Spec, arguments: argparse.Namespace, plan: plans.Plan) -> None:
         spec.app["steps"] = spec.app["steps"] or [steps.ALL]
         spec.plan_name, spec.plan_text, spec.faults = written.name, written.text, list(steps.VERBS)
         spec.repeats_app_steps = arguments.time is not None or written.time_s is not None
-        spec.time_s = spec.time_s if spec.repeats_app_steps else _time_limit_s(spec.app["steps"], max(1, len(spec.app["stages"])))
-
-
-def _time_limit_s(patterns: list[str], stages: int) -> float:
-    shard = steps.shard_in(patterns)
-    return max(steps.TIME_S + steps.ALWAYS_S * stages, steps.EVERY_STEP_S * stages // shard[1] if shard else 0)
+        spec.time_s = spec.time_s if spec.repeats_app_steps else steps.EVERY_STEP_S * max(1, len(spec.app["stages"]))
 
 
 def _has_only_app_steps(plan: plans.Plan) -> bool:

@@ -11,6 +11,7 @@ import json
 import os
 import shlex
 import time
+from collections.abc import Callable
 from dataclasses import replace
 from typing import Any
 
@@ -32,6 +33,7 @@ from ordeal.targets.external import ExternalCluster
 from ordeal.terminal import Terminal, clock, count, seconds
 from ordeal.testbed.nemesis import Pending, Refused
 from ordeal.trial import availability, document, effective, failfast, machines, preflight, situation_options, testbeds, verdict, warnings
+from ordeal.trial.app_copies import Copies
 from ordeal.trial.client_hosts import ORDERS, ClientHosts
 from ordeal.trial.harness_verdict import NO_RECOVERY
 from ordeal.trial.situation_phases import SituationPhases, setup_of_rounds, supported_faults
@@ -46,7 +48,7 @@ AFTER_HEAL_S = 2  # writes continue this long after the cluster has recovered, b
 
 
 class Trial:
-    def __init__(self, spec: Spec, terminal: Terminal, app_phases: type[AppPhases] = AppPhases):
+    def __init__(self, spec: Spec, terminal: Terminal, app_phases: Callable[..., AppPhases] = AppPhases):
         self.spec, self.terminal = spec, terminal
         self._reservations = contextlib.ExitStack()
         testbeds.reserve(spec, self._reservations)
@@ -71,6 +73,7 @@ class Trial:
         self.monitor = Monitor(self.target, self.folder, terminal, workload_hosts, script_hosts)
         self.clients = ClientHosts(self.target, self.folder, self.monitor, workload_hosts, script_hosts, client_env)
         self.app = app_phases(self.target, self.folder, self.run_id, self.monitor, terminal) if spec.app else None
+        self._copies = Copies(self.app, self.folder) if self.app else None
         self._live_check: failfast.Watch | None = None
         self._situations: SituationPhases | None = None
         self._upgraded: dict[int, list[str]] = {}  # the command lines of the second build
@@ -80,7 +83,7 @@ class Trial:
         warnings.show(self.spec, self.terminal)
         if self.app and self.app.app.oracle:
             self.app.compare_with(self._baseline())
-        self._record()
+        self.record()
         return self._check()
 
     def left_unhealthy(self) -> list[str]:
@@ -90,7 +93,7 @@ class Trial:
 
     def _baseline(self) -> Baseline:
         trial = Trial(app_baseline.spec_for(self.spec, self.folder), self.terminal, app_baseline.BaselinePhases)
-        trial._record()
+        trial.record()
         trial.target.tidy(trial.folder)
         assert isinstance(trial.app, app_baseline.BaselinePhases)
         return trial.app.result
@@ -100,7 +103,7 @@ class Trial:
         self.terminal.phase("repeat", f"running only the step {step} on a new cluster")
         try:
             trial = Trial(repetition.spec_for(self.spec, self.folder, step), Terminal(io.StringIO()))
-            trial._record()
+            trial.record()
             verdict.judge(trial.folder)
             verdict.draw(trial.folder, self.terminal)
             trial.target.tidy(trial.folder)
@@ -109,7 +112,7 @@ class Trial:
             result = Repetition(step, [], error.message)
         stored.write(replace(stored.read(self.folder), repetition=result), self.folder)
 
-    def _record(self) -> None:
+    def record(self) -> None:
         self._headline()
         try:
             runs.check_space(self.folder, layout.expected_bytes(self.spec))
@@ -126,10 +129,13 @@ class Trial:
                 self.app.end(unhealthy)
             self._drain(unhealthy)
             self._stop()
+            if self._copies:
+                self._copies.finish()
         except Refused as refused:
             raise OrdealError(f"the nemesis rejected a command: {refused}", "./ordeal doctor") from refused
         finally:
-            parts = (self._live_check, self._situations, self.monitor, self.app, *self.target.injectors, self.target, self._reservations)
+            parts = (self._copies, self._live_check, self._situations, self.monitor, self.app, *self.target.injectors, self.target)
+            parts += (self._reservations,)
             with contextlib.ExitStack() as closing:  # one part's failure must not leave the cluster unrestored
                 for part in filter(None, reversed(parts)):
                     closing.callback(part.close)
@@ -142,8 +148,10 @@ class Trial:
         s, target = self.spec, self.target
         parts = [f"ordeal trial {s.name}", *([target.title] if s.target != targets.DEFAULT else [])]
         parts.append(count(s.nodes, "broker") + (f" ({s.durability})" if target.controlled else ""))
-        may_end_early = s.until_checked is not None or bool(s.app.get("steps") and not s.repeats_app_steps)
-        duration = "until its rounds have run" if s.awaits_rounds else f"{'up to ' * may_end_early}{s.time_s:g} s"
+        if s.awaits_rounds or (s.app.get("steps") and not s.repeats_app_steps):
+            duration = f"until its {'rounds' if s.awaits_rounds else 'steps'} have run"
+        else:
+            duration = f"{s.time_s:g} s" if s.until_checked is None else f"up to {s.time_s:g} s"
         parts += [f"scenario {s.plan_name}"] if s.script else [f"plan {s.plan_name}", duration]
         self.terminal.line(" · ".join([*parts, f"seed {s.seed}", *(f"mutation {name}" for name in s.mutations)]))
         if s.testbed == LOOPBACK:
@@ -314,8 +322,9 @@ class Trial:
 
     def _start_plan(self) -> None:
         s = self.spec
-        if self.app:
+        if self.app and self._copies:
             self.app.begin()
+            self._copies.start()
         states = self._state_files() if s.needs_states else []
         try:
             self.monitor.nemesis.call("plan.start", plan=s.plan_text, seed=s.seed, time=f"{round(s.time_s * 1000)}ms", states=states)
@@ -449,5 +458,6 @@ class Trial:
         name = self.folder.name if self.folder.parent == paths.runs_dir().resolve() else paths.shown(self.folder)
         verdict.show(self.terminal, self.folder, found, f"./ordeal replay {shlex.quote(name)}   (same plan; timing may differ)")
         if code == PASS and not self.spec.keep:
-            self.target.tidy(self.folder)
+            for folder in (self.folder, *(self._copies.directories if self._copies else ())):
+                self.target.tidy(folder)
         return code

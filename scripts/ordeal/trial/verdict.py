@@ -46,14 +46,20 @@ def availability_of(folder: Path) -> dict:
 
 
 def _with_application(folder: Path, promise: str | None, app_promise: str | None) -> dict:
-    """The checker writes its aggregates elsewhere, so that the run directory never has them without the application's series."""
-    with tempfile.TemporaryDirectory() as scratch:
-        found = of_cluster(folder, promise, "--out", scratch)
-        aggregates = json.loads(Path(scratch, "aggregates.json").read_bytes())
+    found, aggregates = _of_cluster_apart(folder, promise)
     if found["verdict"] == "pass" or (folder / stored.FILE).exists():  # a trial that ended early has no evidence
-        found, aggregates = assessment.combine(folder, stored.read(folder), app_promise, found, aggregates)
+        first = assessment.Recorded(stored.read(folder), found, aggregates)
+        names = map(stored.directory_of, first.evidence.copies)
+        others = {name: assessment.Recorded(stored.read(folder / name), *_of_cluster_apart(folder / name, promise)) for name in names}
+        found, aggregates = assessment.combine(folder, first, others, app_promise)
     _replace(folder / "aggregates.json", aggregates)
     return found
+
+
+def _of_cluster_apart(folder: Path, promise: str | None) -> tuple[dict, dict]:
+    """The checker writes its aggregates elsewhere, so that the run directory never has them without the application's series."""
+    with tempfile.TemporaryDirectory() as scratch:
+        return of_cluster(folder, promise, "--out", scratch), json.loads(Path(scratch, "aggregates.json").read_bytes())
 
 
 def of_cluster(folder: Path, promise: str | None, *options: str) -> dict:

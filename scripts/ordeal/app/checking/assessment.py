@@ -1,31 +1,17 @@
-"""Checks an application's evidence and combines the result with the cluster's verdict."""
+"""Decides the verdict on an application from its checked copies, and combines it with the cluster's verdict."""
 
-import bisect
 import copy
-import itertools
 import json
-from dataclasses import dataclass, replace
+import re
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from pathlib import Path
+from typing import NamedTuple
 
-from ordeal.app.checking import coverage, offset_evidence, properties
-from ordeal.app.checking.causes import STOPS, Causes
-from ordeal.app.checking.checks import Finding
-from ordeal.app.checking.disruptions import Disruption, Disruptions, Row
-from ordeal.app.checking.explanations import Explainer, Explanation
-from ordeal.app.checking.properties import (
-    AHEAD,
-    ALWAYS_REQUIRED,
-    DUPLICATED,
-    DUPLICATED_IN_SINK,
-    LOST,
-    OF_ABORTED,
-    OF_RECOVERY,
-    REORDERED,
-    WITHOUT_COMMIT,
-    Property,
-)
-from ordeal.app.checking.step_results import StepResults
-from ordeal.app.checking.wire_causes import Suspected
+from ordeal.app.checking import coverage, properties, step_results
+from ordeal.app.checking.copy_checks import FAULT_INDEPENDENT, CheckedCopy, Result
+from ordeal.app.checking.disruptions import Disruptions, Row, summary
+from ordeal.app.checking.properties import ALWAYS_REQUIRED, DUPLICATED, DUPLICATED_IN_SINK, LOST, REORDERED, Property
 from ordeal.app.declared import guarantees
 from ordeal.app.declared.declaration import PROMISES, SINK
 from ordeal.app.logs import VISIBLE
@@ -35,63 +21,42 @@ from ordeal.terminal import count
 from ordeal.testbed.app_hosts import with_instance_names
 
 EPISODES_MAX = 3  # reported per property
-EPISODE_GAP_MS = 1500  # findings that are closer together belong to one episode
-AROUND_NS = (500 * 10**6, 2 * 10**9)  # how long before and after a finding a fault is reported with it
-# The application counts as processing records at a fault if it wrote an output, or else committed an offset, this recently.
-RECENT_OUTPUT_MS, RECENT_COMMIT_MS = 1500, 6000
 CLUSTER_LOSSES = ("lost-write", "vanished-read", "inconsistent-offsets")  # after any of these, even if allowed, no application is blamed
-FAULT_INDEPENDENT = (WITHOUT_COMMIT, OF_ABORTED, AHEAD)  # these can be violated without a fault
 LOSSES, DUPLICATES = {LOST, properties.STATE_LOW}, {DUPLICATED, DUPLICATED_IN_SINK, properties.STATE_HIGH}
 OF_ANY_GUARANTEE = (*LOSSES, *DUPLICATES, *ALWAYS_REQUIRED)  # a trial without --promise can fail by these
+ALONE = "add --app-set copies=1"
 NO_FAULT = "no fault was injected while the application was processing records"
 NO_KILL = "no instance was killed while it was processing records, so its recovery from its own state was not tested"
-
-
-@dataclass
-class Result:
-    of: Property
-    absent: str  # why there is nothing to check, which leaves the guarantee intact
-    findings: list[Finding]
-    doubts: list[str]  # why a violation could have gone unnoticed
-
-    @property
-    def inputs(self) -> int:
-        return len({finding.subject for finding in self.findings})
-
-    @property
-    def description(self) -> str:
-        stages = sorted({finding.stage for finding in self.findings} - {""})
-        return f"{count(self.inputs, self.of.unit)} {self.of.violation}" + f" by {' and '.join(stages)}" * bool(stages)
 
 
 class Assessment:
     """Decides the verdict of a trial with an application. `cluster_verdict` is the checker's verdict on the cluster."""
 
-    def __init__(self, evidence: Evidence, disruptions: Disruptions, wants_faults: bool, cluster_verdict: str = "pass"):
-        if evidence.promise == guarantees.DURABLE:
-            evidence = replace(evidence, promise=guarantees.WITHOUT_LOSS, ordered=False)
-        self.evidence, self.disruptions, self.cluster_verdict = evidence, disruptions, cluster_verdict
-        in_processing = self._faults_in_processing()
-        self.faults_in_processing = len(in_processing)
-        self.untested = [NO_FAULT] if wants_faults and not in_processing else []
-        has_times = evidence.sink_times_ms or any(output.time_ms for output in evidence.outputs)
-        # An instance that a fault has stalled in the middle of its work is still processing records.
-        stops = [one for one in disruptions.faults if not has_times or any(one.begins_during(other) for other in in_processing)]
-        stopped = disruptions.exits or any(fault.instances and fault.kind in STOPS and fault.kind != "proc.restart" for fault in stops)
-        self.untested += [NO_KILL] if evidence.checkpoints and wants_faults and in_processing and not stopped else []
-        self.results = [self._check(one) for one in properties.ALL if one.listed(evidence)]
-        findings = {result.of: result.findings for result in self.results}
-        causes = Causes(evidence, disruptions, findings[LOST], findings[AHEAD], findings[WITHOUT_COMMIT])
-        self.explainer, self.steps = Explainer(evidence, disruptions, causes), StepResults(causes)
-        self.is_order_refuted = evidence.infers_order and causes.reordered_before_faults > 0
+    def __init__(self, copies: Sequence[CheckedCopy], wants_faults: bool, cluster_verdict: str = "pass"):
+        """The first copy has the trial's settings."""
+        self.copies, self.cluster_verdict = copies, cluster_verdict
+        self.evidence = evidence = copies[0].evidence
+        self.faults = [fault for one in copies for fault in one.disruptions.faults]
+        self.exits = sum(len(one.disruptions.exits) for one in copies)
+        self.inputs = sum(len(one.evidence.visible_inputs) for one in copies)
+        self.faults_in_processing = sum(one.faults_in_processing for one in copies)
+        self.untested = []
+        if wants_faults and not self.faults_in_processing:
+            self.untested = [NO_FAULT]
+        elif wants_faults and evidence.checkpoints and not any(one.was_stopped_at_work for one in copies):
+            self.untested = [NO_KILL]
+        self.results = [self._joined(of) for of in properties.ALL if any(of in one.results for one in copies)]
+        self.is_order_refuted = any(one.is_order_refuted for one in copies)
         self.upheld = [promise for promise in PROMISES if self._is_upheld(promise)]
         self.promise = evidence.promise or next(iter(self.upheld), "")
         self.required = [result for result in self.results if self._is_required(result.of)]
         self.violated = [] if evidence.cluster_doubts else [result for result in self.required if result.findings]
         needed = [one for one in self.results if one in self.required or (not evidence.promise and one.of in OF_ANY_GUARANTEE)]
-        doubts = [*evidence.cluster_doubts, *evidence.doubts, *(doubt for result in needed for doubt in result.doubts)]
-        doubts += coverage.doubts_of_matching(evidence) + coverage.doubts_of_values(evidence) + self.untested
-        self.doubts = list(dict.fromkeys(doubts))
+        doubts = [_of_copy(one, doubt) for one in copies for doubt in (*one.evidence.cluster_doubts, *one.evidence.doubts)]
+        doubts += [doubt for result in needed for doubt in result.doubts]
+        for one in copies:
+            doubts += [_of_copy(one, doubt) for doubt in coverage.doubts_of_matching(one.evidence) + coverage.doubts_of_values(one.evidence)]
+        self.doubts = list(dict.fromkeys(doubts + self.untested))
         self.inconclusive = bool(self.doubts) or not self.promise
 
     @property
@@ -100,13 +65,20 @@ class Assessment:
             return "fail"
         return "unknown" if self.inconclusive or self.cluster_verdict != "pass" else "pass"
 
-    def _check(self, of: Property) -> Result:
-        if reason := offset_evidence.missing(of, self.evidence):
-            return Result(of, "", [], [reason])
-        if absent := of.absent(self.evidence):
-            return Result(of, absent, [], [])
-        findings = sorted(of.check(self.evidence), key=lambda finding: finding.from_ms)
-        return Result(of, "", findings, of.doubts(self.evidence) + ([] if of in FAULT_INDEPENDENT else self.untested))
+    def _joined(self, of: Property) -> Result:
+        """A finding does not count if the cluster of another copy, or state that the copies share, may have caused it."""
+        each = [(one, one.results[of]) for one in self.copies if of in one.results]
+        if all(result.absent for _, result in each):
+            return each[0][1]
+        findings = [finding for one, result in each if not (one.name and one.evidence.cluster_doubts) for finding in result.findings]
+        doubts = [_of_copy(one, doubt) for one, result in each for doubt in result.doubts]
+        doubts += [_of_copy(one, doubt) for one in self.copies[1:] for doubt in one.evidence.cluster_doubts]
+        if sharing := self.evidence.sharing:
+            earlier = [one for one in findings if not one.copy and one.to_ms < sharing.from_ms and of not in properties.OF_RECOVERY]
+            if len(earlier) < len(findings):
+                doubts.insert(0, f"an anomaly occurred, but its copies may share state, because {sharing.sign} ({ALONE})")
+            findings = earlier
+        return Result(of, "", findings, doubts + ([] if of in FAULT_INDEPENDENT else self.untested))
 
     def _is_upheld(self, promise: str) -> bool:
         if promise == "effectively-once" and SINK not in self.evidence.destinations:
@@ -123,17 +95,8 @@ class Assessment:
         found = {result.of for result in self.results if result.findings}
         return of in ALWAYS_REQUIRED or (of in LOSSES | DUPLICATES and bool(found & LOSSES) and bool(found & DUPLICATES))
 
-    def _faults_in_processing(self) -> list[Disruption]:
-        """If there are neither output times nor commits, only the end of the warm-up shows that the application was processing."""
-        evidence = self.evidence
-        written = [output.time_ms for output in evidence.outputs if output.time_ms] + evidence.sink_times_ms
-        others = [evidence.faults_from_ms] if evidence.checkpoints else [commit.time_ms for commit in evidence.commits]
-        times = sorted(map(evidence.monotonic_ns, written or others))
-        within_ns = (RECENT_OUTPUT_MS if written else RECENT_COMMIT_MS) * 10**6
-        return [one for one in self.disruptions.faults if bisect.bisect(times, one.from_ns) > bisect.bisect(times, one.from_ns - within_ns)]
-
     def sentence(self) -> str:
-        under = f"for {len(self.evidence.visible_inputs):,} inputs under {self.disruptions.summary()}"
+        under = f"for {self.inputs:,} inputs under {summary(self.faults)}"
         if self.violated:
             what = f"violated {self.evidence.promise}" if self.evidence.promise else "upheld no delivery guarantee"
             if self.promise in self.upheld and [result.of for result in self.violated] == [REORDERED] and not self.doubts:
@@ -158,7 +121,8 @@ class Assessment:
         return [doubt for one in parts for doubt in one.doubts if doubt not in self.doubts]
 
     def notes(self) -> list[str]:
-        evidence, notes = self.evidence, [*self.steps.notes(), *self.evidence.notes]
+        evidence, notes = self.evidence, step_results.notes([run for one in self.copies for run in one.evidence.steps], len(self.copies))
+        notes += evidence.notes + _distinct([note for one in self.copies[1:] for note in one.evidence.notes], evidence.notes)
         notes += [f"the application writes with acks={acks}, which can lose outputs" for acks in evidence.acks if acks >= 0]
         if not evidence.promise:
             seen = [result for result in self.results if result.findings and result not in self.required and result.of.guarantees]
@@ -176,21 +140,21 @@ class Assessment:
         notes += coverage.notes_on_order(evidence) if any(one.of is REORDERED and not one.absent for one in self.required) else []
         if evidence.values or not (evidence.states or evidence.by_content):
             notes.append(coverage.note_on_values(evidence))
-        if self.disruptions.exits:
-            notes.append(f"the application exited unexpectedly {count(len(self.disruptions.exits), 'time')} and was restarted")
+        if self.exits:
+            notes.append(f"the application exited unexpectedly {count(self.exits, 'time')} and was restarted")
         if evidence.sign_of_state and not evidence.states and not evidence.windows:
             notes.append(
                 f"the application keeps state ({evidence.sign_of_state}), but no value that depends on it was checked (--app-state)"
             )
         if unchecked := max((state.unchecked_keys for state in evidence.states), default=0):
             notes.append(f"the state of {count(unchecked, 'key')} was not checked to its end, because it is not known which inputs count")
-        if not evidence.steps and (messages := self.disruptions.messages_at_kills()):
+        if not evidence.steps and (messages := self.copies[0].disruptions.messages_at_kills()):
             notes.append(f"an instance was killed before each of these messages had arrived: {', '.join(dict.fromkeys(messages))}")
-        notes += self.explainer.shared_ids
-        if 2 * self.faults_in_processing < len(self.disruptions.faults):
+        notes += _distinct([note for one in self.copies for note in one.explainer.shared_ids])
+        if 2 * self.faults_in_processing < len(self.faults):
             session = f"; after a kill, its consumer group waits for the session timeout of {evidence.session_timeout_ms / 1000:g} s"
             notes.append(
-                f"only {self.faults_in_processing} of {len(self.disruptions.faults)} faults were injected "
+                f"only {self.faults_in_processing} of {len(self.faults)} faults were injected "
                 "while the application was processing records" + session * (evidence.session_timeout_ms > 15_000)
             )
         return notes + [f"inferred: {text}" for text in evidence.proposed]
@@ -225,101 +189,85 @@ class Assessment:
         }
 
     def episodes(self, result: Result) -> list[Row]:
-        groups: list[list[Finding]] = []
-        for finding in result.findings:
-            if not groups or self._are_apart(result.of, groups[-1][-1], finding):
-                groups.append([])
-            groups[-1].append(finding)
-        explained = [(group, *self._explain(result.of, group)) for group in groups]
-        # An episode helps more if its cause is known, or if one step repeats it.
-        explained.sort(key=lambda episode: (episode[2].uncertainty, not self.steps.step_of(result.of, episode[1])))
-        return [
-            self._episode(replace(result, findings=group), result in self.violated, finding, explanation)
-            for group, finding, explanation in explained[:EPISODES_MAX]
-        ]
+        """Of equally helpful episodes, those of the first copy come first, because the report has their timeline."""
+        found = sorted((episode for one in self.copies for episode in one.episodes(result)), key=lambda episode: episode.rank)
+        return [episode.row(result in self.violated) for episode in found[:EPISODES_MAX]]
 
-    def _are_apart(self, of: Property, earlier: Finding, later: Finding) -> bool:
-        if of in (*FAULT_INDEPENDENT, *OF_RECOVERY):
-            return earlier.absence != later.absence or earlier.stall is not later.stall
-        return later.from_ms - earlier.from_ms > EPISODE_GAP_MS or self.steps.step_of(of, earlier) != self.steps.step_of(of, later)
-
-    def _explain(self, of: Property, group: list[Finding]) -> tuple[Finding, Explanation]:
-        # The last duplicate of an episode lies nearest to what interrupted the application.
-        ends = [group[-1], group[0]] if of in (DUPLICATED, DUPLICATED_IN_SINK) else [group[0]]
-        if of is LOST:  # a failed write explains only the records that were in it
-            hit = set(itertools.chain(*self.evidence.hit_inputs.values()))
-            ends += [one for one in group if one.input.id in hit][:1]
-        return min(((finding, of.explain(self.explainer, finding)) for finding in ends), key=lambda pair: pair[1].uncertainty)
-
-    def _episode(self, part: Result, violated: bool, first: Finding, explanation: Explanation) -> Row:
-        from_ns, to_ns = self.evidence.monotonic_ns(first.from_ms), self.evidence.monotonic_ns(max(first.from_ms, first.to_ms))
-        with_faults = part.of not in FAULT_INDEPENDENT and not explanation.regardless_of_faults
-        step, again = self.steps.step_of(part.of, first) if with_faults else None, []
-        until_ns = min(from_ns + AROUND_NS[1], self.evidence.monotonic_ns(step.to_ms)) if step else from_ns + AROUND_NS[1]
-        then = self.disruptions.during(from_ns - AROUND_NS[0], until_ns) if with_faults else []
-        if with_faults and not then and part.of in (DUPLICATED, DUPLICATED_IN_SINK, *properties.OF_STATE):
-            then = self.disruptions.during(from_ns, to_ns)  # a duplicate or a total may be written much later
-        done = "; ".join(f"{one.description} at {self.disruptions.moment(one.from_ns)}" for one in then)
-        around = [f"Faults at that time: {done}." if then else "No fault was active at that time."] if with_faults else []
-        around = [] if first.absence else around  # it is not known when the instance left
-        if step:
-            around.insert(0, f"Step {step.name}: {f'it began, but was not reached ({step.missed})' if step.missed else step.description}.")
-            again = self.steps.advice(part.of, step)
-        is_confirmed = with_faults and self.steps.is_confirmed(part.of, step)
-        is_fact = is_confirmed or not isinstance(explanation.cause, Suspected)
-        cause = [f"Cause: {explanation.cause}."] if explanation.cause and is_fact else []
-        return {
-            "property": part.of.name,
-            "status": "violated" if violated else "allowed",
-            "title": f"{part.description}, starting at {self.disruptions.moment(self.evidence.monotonic_ns(part.findings[0].from_ms))}",
-            "story": [explanation.what[:1].upper() + explanation.what[1:], *around, *cause, *explanation.notes, *again],
-            "step": step.name if step else None,
-            "confirmed": is_confirmed,
-            "cause": explanation.cause if cause else None,
-            "inputs": [finding.input.id for finding in part.findings[:100] if not finding.absence],
-            "operations": [],
-            "records": [],
-            "faults": [one.fault for one in then if one.fault],
-            "trace": [],
-            "from_ns": from_ns,
-            "to_ns": to_ns,
-        }
+    def step_rows(self) -> list[Row]:
+        violated, rows = [result.of for result in self.violated], []
+        for one in self.copies:
+            findings = {result.of: one.own(result) for result in self.results if result.of not in FAULT_INDEPENDENT}
+            rows += [row | {"copy": one.name} if one.name else row for row in one.steps.rows(findings, violated)]
+        if len(self.copies) > 1:
+            began_ms = {run.name: run.from_ms for one in self.copies for run in one.evidence.steps}
+            rows.sort(key=lambda row: (not began_ms[row["name"]], began_ms[row["name"]]))
+        return rows
 
     def counts(self) -> Row:
         evidence, found = self.evidence, {result.of: result.inputs for result in self.results}
+        each = [one.evidence for one in self.copies]
         return {
-            "inputs": len(evidence.visible_inputs),
-            "outputs": sum(output.outcome in VISIBLE for output in evidence.outputs),
-            "outputs_aborted": sum(output.outcome == "aborted" for output in evidence.outputs),
-            "commits": len(evidence.commits),
+            "inputs": self.inputs,
+            "outputs": sum(output.outcome in VISIBLE for one in each for output in one.outputs),
+            "outputs_aborted": sum(output.outcome == "aborted" for one in each for output in one.outputs),
+            "commits": sum(len(one.commits) for one in each),
             "lost": found[LOST],
             "doubled": found[DUPLICATED] + found[DUPLICATED_IN_SINK],
             "reordered": found[REORDERED],
-            "ends": len(self.disruptions.exits),
+            "ends": self.exits,
+            "copies": len(each),
+            "faults": len(self.faults),
             "faults_at_work": self.faults_in_processing,
-            "recovery_s": round(evidence.recovery_s, 1) if evidence.recovery == "recovered" else None,
+            "recovery_s": round(max(one.recovery_s for one in each), 1) if all(one.recovery == "recovered" for one in each) else None,
             "promise": evidence.promise or None,
             "kept": [] if evidence.cluster_doubts else self.upheld,
         }
 
 
-def combine(directory: Path, evidence: Evidence, promise: str | None, cluster: Row, aggregates: Row) -> tuple[Row, Row]:
+def _of_copy(one: CheckedCopy, doubt: str) -> str:
+    return f"in {one.name}, {doubt}" if one.name else doubt
+
+
+def _distinct(notes: list[str], known: Sequence[str] = ()) -> list[str]:
+    """Leaves out the notes that differ from an earlier or a known one only in their numbers."""
+    first = {re.sub(r"\d[\d,.]*", "", note): note for note in reversed([*known, *notes])}
+    return [note for note in dict.fromkeys(notes) if note in first.values() and note not in known]
+
+
+class Recorded(NamedTuple):
+    """One copy of the application, with the checker's results for its cluster."""
+
+    evidence: Evidence
+    cluster: Row
+    aggregates: Row
+
+
+def combine(directory: Path, first: Recorded, others: Mapping[str, Recorded], promise: str | None) -> tuple[Row, Row]:
     """Returns the checker's verdict and aggregates with the application's results added. It writes no file."""
-    verdict, evidence = copy.deepcopy(cluster), replace(evidence, promise=guarantees.for_check(promise, evidence.promise))
-    evidence.doubts, evidence.cluster_doubts = list(evidence.doubts), list(evidence.cluster_doubts)
-    aggregates, trial = copy.deepcopy(aggregates), json.loads((directory / "trial.json").read_bytes())
-    evidence.infers_order &= guarantees.ORDERED not in guarantees.names_in(promise or trial.get("promises"))
-    if guarantees.of_application(promise) == "effectively-once" and SINK not in evidence.destinations:
-        evidence.doubts.append("effectively-once applies to a sink, and this trial had no sink")
-    if verdict["verdict"] == "fail":
-        evidence.cluster_doubts.append("the cluster violated one of its guarantees")
-    elif seen := [row["name"] for row in verdict["properties"] if row["name"] in CLUSTER_LOSSES and row["count"]]:
-        evidence.cluster_doubts.append(f"the cluster lost records, which its settings allow ({', '.join(seen)})")
-    wants_faults = bool(trial.get("min_faults") or aggregates.get("faults"))
-    assessment = Assessment(evidence, Disruptions(aggregates, Tail(directory / "faults.jsonl").read()), wants_faults, cluster["verdict"])
+    verdict, aggregates = copy.deepcopy(first.cluster), copy.deepcopy(first.aggregates)
+    trial = json.loads((directory / "trial.json").read_bytes())
+    requires_order = guarantees.ORDERED in guarantees.names_in(promise or trial.get("promises"))
+    copies = []
+    for name, one in {"": first, **others}.items():
+        evidence = replace(one.evidence, promise=guarantees.for_check(promise, one.evidence.promise), repetition=first.evidence.repetition)
+        evidence.doubts, evidence.cluster_doubts = list(evidence.doubts), evidence.cluster_doubts + _doubts_of_cluster(one.cluster)
+        evidence.infers_order &= not requires_order
+        if name and one.cluster["verdict"] == "unknown":
+            evidence.doubts.append(f"the check of the cluster is incomplete: {one.cluster['sentence']}")
+        if not name and guarantees.of_application(promise) == "effectively-once" and SINK not in evidence.destinations:
+            evidence.doubts.append("effectively-once applies to a sink, and this trial had no sink")
+        copies.append(CheckedCopy(evidence, Disruptions(one.aggregates, Tail(directory / name / "faults.jsonl").read()), name))
+    assessment = Assessment(copies, bool(trial.get("min_faults") or aggregates.get("faults")), verdict["verdict"])
     _merge(verdict, assessment)
-    _add_series(aggregates, assessment)
+    _add_series(aggregates, copies[0])
     return verdict, aggregates
+
+
+def _doubts_of_cluster(verdict: Row) -> list[str]:
+    if verdict["verdict"] == "fail":
+        return ["the cluster violated one of its guarantees"]
+    seen = [row["name"] for row in verdict["properties"] if row["name"] in CLUSTER_LOSSES and row["count"]]
+    return [f"the cluster lost records, which its settings allow ({', '.join(seen)})"] if seen else []
 
 
 def _merge(verdict: Row, assessment: Assessment) -> None:
@@ -334,9 +282,8 @@ def _merge(verdict: Row, assessment: Assessment) -> None:
             row["first_violation"] += len(violations)
     verdict["properties"], verdict["violations"] = rows + verdict["properties"], violations + verdict["violations"]
     verdict["counts"]["app"] = assessment.counts()
-    if assessment.evidence.steps:
-        findings = {result.of: result.findings for result in assessment.results if result.of not in FAULT_INDEPENDENT}
-        verdict["app_steps"] = assessment.steps.rows(findings, [result.of for result in assessment.violated])
+    if steps := assessment.step_rows():
+        verdict["app_steps"] = steps
     of_cluster = [reason if reason in verdict["sentence"] else f"the cluster: {reason}" for reason in verdict["reasons"]]
     verdict["reasons"] = [*assessment.doubts, *assessment.notes(), *of_cluster]
 
@@ -352,8 +299,8 @@ def _headline(assessment: Assessment, cluster: Row) -> str:
     return assessment.sentence() + ("; the cluster violated no guarantee" if assessment.verdict == "pass" else "")
 
 
-def _add_series(aggregates: Row, assessment: Assessment) -> None:
-    evidence, t0, bucket = assessment.evidence, aggregates["t0_ns"], aggregates["bucket_ns"]
+def _add_series(aggregates: Row, first: CheckedCopy) -> None:
+    evidence, t0, bucket = first.evidence, aggregates["t0_ns"], aggregates["bucket_ns"]
     series = {
         "app_input": [one.time_ms for one in evidence.visible_inputs],
         "app_output": [output.time_ms for output in evidence.outputs if output.outcome in VISIBLE],
@@ -365,7 +312,7 @@ def _add_series(aggregates: Row, assessment: Assessment) -> None:
         for at in ((evidence.monotonic_ns(time_ms) - t0) // bucket for time_ms in times):
             if 0 <= at < len(counts):
                 counts[at] += 1
-    aggregates["lanes"]["instances"] = assessment.disruptions.lanes()
+    aggregates["lanes"]["instances"] = first.disruptions.lanes()
     for fault in aggregates["faults"]:
         if isinstance(fault.get("resolved"), str):
             fault["resolved"] = with_instance_names(fault["resolved"])

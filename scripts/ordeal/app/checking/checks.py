@@ -28,6 +28,7 @@ class Finding:
     absence: Absence | None = None
     stall: Stall | None = None
     stage: str = ""  # the group at which it arose, if the application has several stages
+    copy: str = ""  # the directory of its copy, unless that is the first
 
     @property
     def subject(self) -> int:

@@ -85,14 +85,6 @@ class Disruptions:
         found = self.overlapping(from_ns, to_ns)
         return sorted(sorted(found, key=lambda one: (not one.instances, one.from_ns))[:4], key=lambda one: one.from_ns)
 
-    def summary(self) -> str:
-        """Returns a phrase that counts the faults by kind."""
-        nouns = Counter(_noun(fault.kind) for fault in self.faults if fault.instances)
-        parts = [count(many, noun) for noun, many in nouns.most_common()]
-        own = [f"{', '.join(parts[:-1])}{' and ' * (len(parts) > 1)}{parts[-1]} of the application"] if parts else []
-        others = Counter("its services" if fault.of_service else "the cluster" for fault in self.faults if not fault.instances)
-        return ", and ".join(own + [f"{count(many, 'fault')} of {whose}" for whose, many in sorted(others.items())]) or "no fault"
-
     def lanes(self) -> list[Row]:
         """Returns one lane per instance, in the format of the brokers' lanes in aggregates.json."""
         return [{"instance": n, "spans": self._spans(n)} for n in sorted({instance_on(event["id"]) for event in self.lifecycle})]
@@ -109,6 +101,15 @@ class Disruptions:
             state = "down" if not runs else "paused" if "proc.pause" in kinds else "cut" if partitioned else "up"
             spans.append({"from_ns": begin, "to_ns": end, "state": state, "controller": False})
         return spans
+
+
+def summary(faults: list[Disruption]) -> str:
+    """Returns a phrase that counts the faults by kind."""
+    nouns = Counter(_noun(fault.kind) for fault in faults if fault.instances)
+    parts = [count(many, noun) for noun, many in nouns.most_common()]
+    own = [f"{', '.join(parts[:-1])}{' and ' * (len(parts) > 1)}{parts[-1]} of the application"] if parts else []
+    others = Counter("its services" if fault.of_service else "the cluster" for fault in faults if not fault.instances)
+    return ", and ".join(own + [f"{count(many, 'fault')} of {whose}" for whose, many in sorted(others.items())]) or "no fault"
 
 
 def _noun(kind: str) -> str:

@@ -74,13 +74,18 @@ class StepResults:
             "duration_s": round(max(run.to_ms - run.from_ms for run in runs) / 1000, 1),
         }
 
-    def notes(self) -> list[str]:
-        names, reached = ({run.name for run in self._evidence.steps if not (only and run.missed)} for only in (False, True))
-        reasons = dict.fromkeys(run.missed for run in self._evidence.steps if run.name not in reached)
-        others = f"; the report lists the others ({'; '.join(reasons)})" if reasons else ""
-        remarks = (f"in {count(many, 'step')}, {text}" for text, many in _remarks(self._evidence.steps).items())
-        advice = ["to run every step, use --jobs N or --shard I/N without --time"] if NO_TIME in reasons else []
-        return [f"reached {len(reached)} of {count(len(names), 'step')}{others}", *advice, *remarks] if names else []
+
+def notes(runs: list[StepRun], copies: int) -> list[str]:
+    if not runs:
+        return []
+    names, reached = {run.name for run in runs}, {run.name for run in runs if not run.missed}
+    summary = f"reached {len(reached)} of {count(len(names), 'step')}"
+    if copies > 1:
+        summary += f", in {copies} copies of the application"
+    if reasons := dict.fromkeys(run.missed for run in runs if run.name not in reached):
+        summary += f"; the report lists the others ({'; '.join(reasons)})"
+    advice = ["to run every step, leave out --time; --shard I/N divides the steps among CI jobs"] if NO_TIME in reasons else []
+    return [summary, *advice, *(f"in {count(many, 'step')}, {text}" for text, many in _remarks(runs).items())]
 
 
 def _remarks(runs: list[StepRun]) -> Counter[str]:

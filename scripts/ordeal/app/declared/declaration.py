@@ -94,6 +94,7 @@ class App:
     liveness: str = ""
     stages: dict[str, Stage] = field(default_factory=dict)  # instead of `command`; `instances` is their total
     steps: list[str] = field(default_factory=list)  # the patterns of steps.py
+    copies: int = 0  # that divide the steps among them; 0 means as many as the machine can run
 
     def __post_init__(self) -> None:
         self.tunnels: dict[str, str] = {}  # the addresses at which Ordeal's own process reaches the services that it has started

@@ -13,16 +13,13 @@ from ordeal.errors import meant, usage
 ALL, REQUEST = "all", "app.request"
 VERBS = (REQUEST, "net.partition", "proc.kill", "proc.pause", "proc.restart", "proc.start")
 HELP = "docs/reference/application-steps.md describes the steps"
-OUTAGE_S, TIME_S = 20, 180
+OUTAGE_S = 20
 RATE = 100  # inputs per second after the warm-up, by default. A step holds a request, so more inputs would only slow the recovery.
-# Without --time, these run also after TIME_S, which an application that starts slowly spends on its first few steps.
-ALWAYS = ("sigterm", "leader-failover", "too-large", "restart-before", "coordinator-loading", "unavailable", "outage",
-          "EndTxn:pause-after", "OffsetCommit:pause-after")  # fmt: skip
-ALWAYS_S = 420  # the most that they may take per stage
 NO_TIME = "the time was up"
 SHARD = re.compile(r"(\d{1,9})/(\d{1,9})")  # the pattern I/N
 SHARDS_MAX = 16  # with more, some would have too few steps for a verdict
 EVERY_STEP_S = 3600  # the most that all steps of a stage may take together
+COPIES_MAX = 16  # with more, each would spend most of its time on its warm-up and its drain
 OF_REQUESTS = {
     "kill-before": "the instance is killed before {request} reaches the broker",
     "permanent-error": "{request} fails with {permanent}",
@@ -95,9 +92,11 @@ APIS = {
     "FindCoordinator": Api(ERRORS, "COORDINATOR_NOT_AVAILABLE", trigger="restart"),
     "Metadata": Api(ERRORS, "LEADER_NOT_AVAILABLE", trigger="restart"),
 }
+KINDS = [(api, failure) for api in APIS for failure in OF_REQUESTS if failure in APIS[api].failures]
+KINDS += [("", failure) for failure in (*OF_INSTANCES, *OF_BROKERS, *OF_SERVICES)]
 COMMITS = ("OffsetCommit", "TxnOffsetCommit", "EndTxn", "ShareAcknowledge")
 PER_TOPIC = ("kill-before", "permanent-error")  # of Produce
-# A short trial gets the steps that find the most mistakes. The others follow in a random order, so that seeds complement each other.
+# The steps that find the most mistakes come first. The others follow in a random order, so that short trials complement each other.
 FIRST = ("kill-before", "permanent-error", "invalid-record", "service-stall", "kill", "kill-during", "pause-after", "lost-response",
          "sigterm", "timeout", "sigterm-before", "service-kill", "leader-failover", "retriable-error", "rebalance", "delay", "too-large",
          "restart-before", "pause", "coordinator-loading", "unavailable", "outage", "scale-out", "coordinator-failover",
@@ -132,10 +131,6 @@ def matches(name: str, pattern: str) -> bool:
     return pattern == ALL or f":{pattern}:" in f":{name}:"
 
 
-def always_runs(name: str) -> bool:
-    return any(matches(name, pattern) for pattern in ALWAYS)
-
-
 def included(patterns: Collection[str]) -> list[str]:
     """A pattern that begins with a minus leaves steps out. If all of them do, every other step runs."""
     return [pattern for pattern in patterns if not pattern.startswith("-") and not SHARD.fullmatch(pattern)] or [ALL]
@@ -147,9 +142,7 @@ def shard_in(patterns: Collection[str]) -> tuple[int, int] | None:
 
 def is_in_shard(step: Step, index: int, shards: int) -> bool:
     """Depends only on the step, so that shards agree even if their warm-ups have seen different requests."""
-    kinds = [(api, failure) for api in APIS for failure in OF_REQUESTS if failure in APIS[api].failures]
-    kinds += [("", failure) for failure in (*OF_INSTANCES, *OF_BROKERS, *OF_SERVICES)]
-    return (kinds.index((step.api, step.failure)) + zlib.crc32((step.stage + step.subject).encode())) % shards == index - 1
+    return (KINDS.index((step.api, step.failure)) + zlib.crc32((step.stage + step.subject).encode())) % shards == index - 1
 
 
 def is_left_out(name: str, patterns: Collection[str]) -> bool:

@@ -37,6 +37,7 @@ def check(app: App, spellings: dict[str, str]) -> None:
         (1 <= app.instances <= INSTANCES_MAX, f"the number of instances must be 1 to {INSTANCES_MAX}, not {app.instances}"),
         (0 <= app.spare <= INSTANCES_MAX, f"app.spare must be 0 to {INSTANCES_MAX}"),
         (1 <= app.rate <= 10_000, f"the rate of an application must be 1 to 10,000 inputs per second, not {app.rate}"),
+        (0 <= app.copies <= steps.COPIES_MAX, f"app.copies must be 1 to {steps.COPIES_MAX}, or 0 for as many as the machine can run"),
         (1 <= app.keys <= 100_000, "app.keys must be 1 to 100,000"),
         *((getattr(app, name) >= 1, f"app.{name} must be at least 1") for name in ("start_s", "settle_s", "patience_s")),
         (app.promise in ("", *PROMISES, DURABLE), f"app.promise: '{app.promise}' is not one of {', '.join(PROMISES)}, {DURABLE}"),

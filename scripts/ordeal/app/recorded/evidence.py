@@ -134,6 +134,13 @@ class Repetition(NamedTuple):
     failure: str = ""  # why it has no result
 
 
+class Sharing(NamedTuple):
+    """The copies of the application may have disturbed each other."""
+
+    sign: str
+    from_ms: int  # when the other copies were started
+
+
 class StageAnomaly(NamedTuple):
     input: int
     kind: str  # "lost", "duplicated" or "ahead"
@@ -192,6 +199,8 @@ class Evidence:
     cluster_doubts: list[str] = field(default_factory=list)  # reasons that rule out both a pass and a violation
     steps: list[StepRun] = field(default_factory=list)
     repetition: Repetition | None = None
+    copies: list[int] = field(default_factory=list)  # the numbers of the other copies that have run steps
+    sharing: Sharing | None = None
     members_checked: bool = False
     absences: list[Absence] = field(default_factory=list)
     last_activities: list[LastActivity] = field(default_factory=list)  # of the instances that have not recovered

@@ -18,8 +18,14 @@ from ordeal.errors import OrdealError
 FILE = "app/evidence.json"
 SCHEMA = 2
 FIRST_LINE = f'{{"schema":{SCHEMA}\n'
+COPIES = "app/copies"
 TRANSCRIPT = "app/transcript.jsonl"
 MALFORMED = (OSError, ValueError, LookupError, TypeError, AttributeError, RecursionError)
+
+
+def directory_of(copy: int) -> str:
+    """Another copy of the application has a run directory within that of the first."""
+    return f"{COPIES}/{copy}"
 
 
 def write(evidence: Evidence, run: Path) -> None:

@@ -4,7 +4,8 @@ import itertools
 import json
 import time
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Collection
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -16,9 +17,9 @@ from ordeal.app.logs import Logs
 from ordeal.app.recorded import stages, stored, values
 from ordeal.app.recorded.baseline import Baseline
 from ordeal.app.recorded.clocks import BrokerClocks
-from ordeal.app.recorded.evidence import Calm, Evidence, Stall
+from ordeal.app.recorded.evidence import Calm, Evidence, Stall, StepRun
 from ordeal.app.recorded.state import States
-from ordeal.app.running import alternatives, app_evidence, app_resumption, http_sink, shared_network, startup
+from ordeal.app.running import alternatives, app_evidence, app_resumption, http_sink, shared_network, startup, step_board
 from ordeal.app.running.app_processes import READ_S, AppProcesses
 from ordeal.app.running.calm import CalmPeriod
 from ordeal.app.running.collector import Collector
@@ -33,7 +34,8 @@ from ordeal.app.running.pacing import FIRST_RATE, Pacer
 from ordeal.app.running.progress import Progress
 from ordeal.app.running.recovery import Recovery
 from ordeal.app.running.start_timeout import StartTimeout
-from ordeal.app.running.step_runner import StepRunner, doubts_of
+from ordeal.app.running.step_board import Board
+from ordeal.app.running.step_runner import StepRunner
 from ordeal.app.running.topic_feed import TopicFeed
 from ordeal.app.running.warmup import Silent, Warmup
 from ordeal.app.running.wire import Wire
@@ -84,7 +86,8 @@ class AppPhases:
         self._feeder: Feeder | None = None
         self.processes = AppProcesses(self.instances, monitor)
         self._offsets = HiddenOffsets(self.app, target.bootstrap(), lambda: secured(self.processes.dialer().dial, target.credentials))
-        self._pids: dict[int, int] = {}  # of the instances' first processes
+        self.pids: dict[int, int] = {}  # of the instances' first processes
+        self.warm_rate = 0  # inputs per second at the end of the warm-up
         self._topics_ready = False
         self._last_line = ""
         self._faults_from_ms = 0
@@ -93,10 +96,12 @@ class AppPhases:
         self.wire = Wire(self.instances.numbers) if steps.REQUEST in self.spec.faults else None
         target.injectors = (*target.injectors, *filter(None, [self.wire]))
         self.steps: StepRunner | None = None
+        self.board, self._shown_alarm = Board(self.directory / step_board.FILE), ""
+        self.evidence: Evidence | None = None  # without that of the steps
         self._recovery: Recovery | None = None
         self._calm: CalmPeriod | None = None
         self._liveness = Liveness(self.processes)
-        self._pace = Pace()  # it measures only the warm-up
+        self.pace = Pace()  # it measures only the warm-up
         monitor.observers.append(self)
 
     def compare_with(self, baseline: Baseline) -> None:
@@ -139,7 +144,7 @@ class AppPhases:
         return [*self.clocks.not_covered(), *self._untested]
 
     def close(self) -> None:
-        self._pace.close()
+        self.pace.close()
         if self._feeder:
             self._feeder.close()
         if self._recovery:
@@ -156,6 +161,10 @@ class AppPhases:
             self._topics_ready |= row.get("event") == "topics_ready"
             if row.get("event") == "status":
                 self.feed.keep_ahead(row["taken"])
+        self.board.read()
+        if self.board.alarm != self._shown_alarm:
+            self._shown_alarm = self.board.alarm
+            self.terminal.phase("alarm", self.board.alarm)
 
     def event(self, event: dict[str, Any]) -> None:
         kind, name = event.get("event"), event.get("id", "")
@@ -164,7 +173,7 @@ class AppPhases:
         if self._calm:
             self._calm.event(event)
         if kind == "app.start":
-            self._pids[instance_on(name)] = event["pid"]
+            self.pids[instance_on(name)] = event["pid"]
         if kind == "service.failed":
             raise OrdealError(f"the service {services.started(self.app)[name]} could not be restarted: {event['why']}")
         if kind == "app.failed":
@@ -196,7 +205,7 @@ class AppPhases:
 
     def begin(self) -> None:
         """Returns when the application is processing records and all settings needed to check it are known."""
-        self._pace.start(self.directory)
+        self.pace.start(self.directory)
         self.processes.start_services()
         self.logs.decoder = self.app.decoder()
         self.feed.keep_ahead(0)
@@ -210,7 +219,7 @@ class AppPhases:
             self._feeder = Feeder(self.instances, self.collector.sent, self.processes.dialer().dial)
         began, connections = time.monotonic(), startup.Connections(port for _, port in admin.endpoints(self.instances.bootstrap))
         pacer = Pacer(self.app, began) if is_paced else None
-        timeout, progress = StartTimeout(self._pace, self.app.start_s), (False, False)
+        timeout, progress = StartTimeout(self.pace, self.app.start_s), (False, False)
 
         def works() -> bool:
             nonlocal progress
@@ -219,7 +228,7 @@ class AppPhases:
             if progress != before:
                 timeout.leave_at_least(self.app.start_s / 3)  # a slow start must leave time to observe it
             last = timeout.has_expired()
-            connections.observe(self._pids.values())
+            connections.observe(self.pids.values())
             try:
                 self._offsets.poll(self.logs)
                 records = self.collector.records(self.logs)
@@ -239,13 +248,12 @@ class AppPhases:
                 raise self._diagnosed(error, connections) if isinstance(error, Silent) else error from None
 
         self.until(works, "warm-up", "running the application without faults")
-        if pacer and self.app.steps:
-            self.app.rate = min(self.app.rate, steps.RATE)
+        self.warm_rate, self.app.rate = self.app.rate, self._rate_after_warmup()
         self.feed.set_rate(self.app.rate)
         self.warmup.proposed += pacer.proposed if pacer else []
-        self._liveness.verify(self._pace)
-        self._pace.close()
-        for text in notes_of(self._pace.measurements()):
+        self._liveness.verify(self.pace)
+        self.pace.close()
+        for text in notes_of(self.pace.measurements()):
             self.terminal.warning(text)
         self._prepare_recovery()
         if self.spec.faults and not self.app.oracle:  # a baseline has no inputs to spare
@@ -262,6 +270,9 @@ class AppPhases:
         for text in self.warmup.proposed:
             self.terminal.phase("inferred", text)
 
+    def _rate_after_warmup(self) -> int:
+        return min(self.app.rate, steps.RATE) if self.app.steps and self.app.adaptive_rate and not self.app.is_fed else self.app.rate
+
     def _prepare_recovery(self) -> None:
         """A user's cluster sees all instances at the address of a relay, so it cannot show which of them are members."""
         if not self._target.controlled:
@@ -274,7 +285,7 @@ class AppPhases:
             self.wire.end_warmup(groups, self.logs, [source.topic for source in self.app.inputs])
             if self.app.steps:
                 progress = Progress(self.collector, self.logs)
-                self.steps = StepRunner(self.spec, self._liveness, self.wire, self._recovery, progress, self.feed)
+                self.steps = StepRunner(self.spec, self._liveness, self.wire, self._recovery, progress, self.feed, self.board)
 
     def _let_sink_fail(self, failing: bool) -> None:
         switch = self.instances.service_directory(HTTP_SINK) / http_sink.FAILING
@@ -300,9 +311,8 @@ class AppPhases:
         if recovery and not self.steps:
             recovery.begin()
         calm, stall = (None, None) if unhealthy else self._await_calm()
-        runs, stalls = (self.steps.finish(), self.steps.stalls) if self.steps else ([], [])
-        diversion = self.steps.diversion if self.steps else None
-        self.steps = None
+        if self.steps:
+            self.steps.finish()
         self._write_markers()
         drain = Drain(self.app, time.monotonic(), stall.waited_s if stall and stall.inputs else 0)
         if self._feeder:
@@ -331,20 +341,26 @@ class AppPhases:
         evidence = self._final_evidence(final, drain.blocking_topics)
         evidence.cluster_doubts[:0] = doubts
         drain.conclude(evidence, unhealthy)
-        evidence.steps, evidence.stalls, evidence.calm, evidence.last_activities = runs, stalls, calm, last_activities
-        evidence.diversion = diversion
+        evidence.calm, evidence.last_activities = calm, last_activities
         evidence.notes += [*self._liveness.notes(), *(f"not tested: {text}" for text in self._untested)]
-        evidence.doubts += doubts_of(runs, self.app.steps, self.spec.repeats_app_steps)
         if recovery:
             recovery.describe(evidence)
         if self.wire:
             self.wire.describe(evidence)
         self.processes.stop_services()
-        stored.write(evidence, self.directory.parent)
+        self.evidence = evidence
+        self.store()
         self.terminal.phase("drain", f"the application {drain.description()} · {self.line()}")
 
+    def store(self, of_other_copies: Collection[StepRun] = ()) -> None:
+        assert self.evidence
+        evidence = replace(self.evidence, doubts=list(self.evidence.doubts))
+        if self.steps:
+            self.steps.describe(evidence, of_other_copies)
+        stored.write(evidence, self.directory.parent)
+
     def _await_calm(self) -> tuple[Calm | None, Stall | None]:
-        if not (period := self._calm) or (self.steps and self.steps.has_given_up()):
+        if not (period := self._calm) or (self.steps and (self.steps.has_given_up() or self.steps.is_cut_short)):
             return None, None
         self.feed.with_poison = False
         period.begin(has_recovered=bool(self.steps and self.steps.has_recovered))

@@ -63,6 +63,19 @@ def _is_contained(command: str, app: App, has_host_names: bool) -> bool:
     return is_addressed
 
 
+def has_own_files(run: Path) -> bool:
+    """Whether the application has written to a directory that the trial has given it."""
+    return any(run.glob("app/instance-*/state/*")) or any(run.glob("app/shared/*"))
+
+
+def may_be_state(opened: str, run: Path) -> bool:
+    """`opened` is the target of a file descriptor. Every JVM has a file of counters, which is named after its process."""
+    file = Path(opened)
+    if not file.is_absolute() or file.parent.name.startswith("hsperfdata_") or not os.path.isfile(file):
+        return False
+    return not any(map(file.is_relative_to, (run.resolve(), *OF_KERNEL)))
+
+
 def changed_file(app: App, run: Path, trial_name: str, since_unix_ns: int) -> Path | None:
     """Returns a file that has changed since then, where the application may have state. Another program may have changed it."""
     skipped = {run.resolve(), *OF_KERNEL}

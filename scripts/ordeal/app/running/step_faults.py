@@ -62,13 +62,14 @@ class StepFaults:
         self.has_injected, self.remarks = False, set[str]()  # of the current step
 
     def wait(self, timeout_s: float, ready: Callable[[], object] = lambda: False) -> None:
-        self._monitor.wait_for(ready, min(timeout_s, self.deadline - time.monotonic()), "drive", self.status)
+        """An alarm may move the deadline meanwhile."""
+        self._monitor.wait_for(lambda: time.monotonic() >= self.deadline or ready(), timeout_s, "drive", self.status)
 
     def _last(self, duration_s: float) -> None:
         """Waits for a time that the description of the step states."""
-        is_too_long = time.monotonic() + duration_s > self.deadline
+        end = time.monotonic() + duration_s
         self.wait(duration_s)
-        if is_too_long:
+        if end > self.deadline:
             raise NotReached("the time was up")
 
     def abort_abandoned(self) -> None:

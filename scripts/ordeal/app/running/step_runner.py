@@ -2,15 +2,18 @@
 
 import random
 import time
+from collections.abc import Collection
 from typing import Any
 
 from ordeal.app.declared import steps
 from ordeal.app.declared.steps import NO_TIME, Step
-from ordeal.app.recorded.evidence import Diversion, Stall, StepRun
+from ordeal.app.recorded.evidence import Diversion, Evidence, Stall, StepRun
+from ordeal.app.running.live_check import LiveCheck
 from ordeal.app.running.liveness import Liveness
 from ordeal.app.running.progress import Progress
 from ordeal.app.running.recovery import Recovery, session_s, wall_ms
 from ordeal.app.running.stalls import StallDetector
+from ordeal.app.running.step_board import FIRST, Board
 from ordeal.app.running.step_faults import HELD_S, StepFaults
 from ordeal.app.running.topic_feed import TopicFeed
 from ordeal.app.running.traffic import DiversionDetector, Traffic
@@ -22,6 +25,7 @@ from ordeal.testbed.app_hosts import instance_on
 
 NOT_RECOVERED = "the application had not recovered from"
 LEFT_OUT, OF_OTHER_SHARD = "it was left out with --app-steps", "it belongs to another shard"
+ALARM = "the live check had raised an alarm (--fail-fast)"
 WARM_UP = "the rebalances of the warm-up"
 TRAFFIC_S = 3  # an interval in which dead letters are counted
 POLL_S, ACTIVE_NS = 0.1, 5 * 10**8
@@ -34,30 +38,29 @@ NEED_COMMITS = ("Produce:permanent-error", "invalid-record", "Produce:unavailabl
 def doubts_of(runs: list[StepRun], patterns: list[str], has_own_time: bool) -> list[str]:
     """A pattern must have a step that was reached, and a stall must not have ended the steps, even if it was over later.
 
-    Only a time that the user has set may leave out one of the steps that always run. In a shard, those are all of its steps.
+    Only a time that the user has set may leave out a step.
     """
-    runs, is_shard = [run for run in runs if run.missed != OF_OTHER_SHARD], steps.shard_in(patterns)
+    runs = [run for run in runs if run.missed != OF_OTHER_SHARD]
     selections = [[run for run in runs if steps.matches(run.name, pattern)] for pattern in steps.included(patterns)]
     missed = [some[0] for some in selections if some and all(run.missed for run in some)]
     if not has_own_time:
-        missed += [run for run in runs if run.missed == NO_TIME and (is_shard or steps.always_runs(run.name))]
+        missed += [run for run in runs if run.missed == NO_TIME][:1]
     doubts = list(dict.fromkeys(f"the step {run.name} was not reached: {run.missed}" for run in missed))
     return doubts + [f"the steps ended early, because {run.missed}" for run in runs if run.missed.startswith(NOT_RECOVERED)][:1]
 
 
 class StepRunner:
-    def __init__(self, spec: Spec, liveness: Liveness, wire: Wire, recovery: Recovery, progress: Progress, feed: TopicFeed):
+    def __init__(self, spec: Spec, liveness: Liveness, wire: Wire, recovery: Recovery, progress: Progress, feed: TopicFeed, board: Board):
         self._processes = processes = liveness.processes
         self._app, self._monitor, self._liveness = processes.instances.app, processes.monitor, liveness
         self._wire, self._recovery, self._progress = wire, recovery, progress
         self._outputs = processes.instances.outputs
         self._faults = StepFaults(processes, wire, recovery, progress, feed)
         self._repeats, self._chance = spec.repeats_app_steps, random.Random(spec.seed)
-        self._ends_at_stall, selected = spec.fail_fast, self._selected(spec.seed)
-        self._shard = steps.shard_in(self._app.steps)
-        self._left_out = {step: OF_OTHER_SHARD for step in selected if self._shard and not steps.is_in_shard(step, *self._shard)}
-        self._left_out |= {step: LEFT_OUT for step in selected if steps.is_left_out(step.name, self._app.steps)}
-        self._steps = [step for step in selected if step not in self._left_out]
+        self._fails_fast, self._board = spec.fail_fast, board
+        self._live_check = LiveCheck(progress.collector, progress.logs)
+        self._left_out: dict[Step, str] = {}
+        self._steps = board.steps = board.steps or self._selected(spec.seed)
         self._queue = list(self._steps)
         self.stalls: list[Stall] = []
         self.diversion: Diversion | None = None
@@ -65,7 +68,7 @@ class StepRunner:
         self.has_recovered = False  # from the last step
         self.extra_s = 0.0  # spent on stalls, which only a time that the user has set counts
         self._runs: list[StepRun] = []
-        self._obstacle, self._last_injected, self._began = NO_TIME, WARM_UP, time.monotonic()
+        self._obstacle, self._last_injected = NO_TIME, WARM_UP
         self._monitor.observers.append(self)
 
     def _instances(self, stage: str) -> list[int]:
@@ -79,7 +82,10 @@ class StepRunner:
         for pattern in (patterns := steps.included(self._app.steps)):
             if not any(steps.matches(step.name, pattern) for step in possible):
                 raise usage(f"the application has no step {pattern}, because it made no such request during the warm-up", steps.HELP)
-        return [step for step in possible if any(steps.matches(step.name, pattern) for pattern in patterns)]
+        selected, shard = [step for step in possible if any(steps.matches(step.name, one) for one in patterns)], steps.shard_in(self._app.steps)
+        self._left_out = {step: OF_OTHER_SHARD for step in selected if shard and not steps.is_in_shard(step, *shard)}
+        self._left_out |= {step: LEFT_OUT for step in selected if steps.is_left_out(step.name, self._app.steps)}
+        return [step for step in selected if step not in self._left_out]
 
     def event(self, event: dict[str, Any]) -> None:
         """An instance restarts after a second. From then on, its members may be those of the new process."""
@@ -94,7 +100,14 @@ class StepRunner:
         self._faults.timers.expire(instance, with_static=False)
 
     def tick(self) -> None:
-        pass
+        if not self._board.alarm and (alarm := self._live_check.confirmed()):
+            self._board.raise_alarm(alarm)
+        if self.is_cut_short:
+            self._faults.deadline = 0
+
+    @property
+    def is_cut_short(self) -> bool:
+        return self._fails_fast and bool(self._board.alarm)
 
     def run_next(self, deadline: float) -> bool:
         """Returns whether the trial should go on."""
@@ -103,25 +116,37 @@ class StepRunner:
             reached = {run.name for run in self._runs if not run.missed}
             self._queue = [step for step in self._chance.sample(self._steps, len(self._steps)) if step.name in reached]
         self._queue = [step for step in self._queue if DURATIONS_S.get(step.failure, 0) < left_s]
-        is_late = time.monotonic() - self._began - self.extra_s > steps.TIME_S
-        if not (self._repeats or self._shard) and steps.included(self._app.steps) == [steps.ALL] and is_late:
-            self._queue = [step for step in self._queue if steps.always_runs(step.name)]
-        if not self._queue or not (self._runs or self._await_recovery(deadline)):
+        if self.is_cut_short or not self._queue or not (self._runs or self._await_recovery()) or not (step := self._claim()):
             return False
-        step, from_ms, missed = self._queue.pop(0), wall_ms(), ""
-        self._faults.status = f"step {len(self._runs) + 1}{f' of {len(self._steps)}' * (not self._repeats)}, {step.name}"
+        from_ms, missed = wall_ms(), ""
+        position = f"{len(self._runs) + 1}" if self._repeats else f"{len(self._board.claims)} of {len(self._steps)}"
+        self._faults.status = f"step {position}, {step.name}"
         self._outputs.mark()
         before = self._traffic()
         try:
             self._faults.inject(step, self._victim(step))
         except NotReached as reason:
-            missed = str(reason) if time.monotonic() < deadline else NO_TIME
+            missed = str(reason) if time.monotonic() < self._faults.deadline else self._why_ended
         if self._faults.has_injected:
             self._last_injected = step.name
-        recovered = self._await_recovery(deadline) and self._await_usual_outputs(step, before)
+        recovered = self._await_recovery() and self._await_usual_outputs(step, before)
         from_ms, to_ms = (from_ms, wall_ms()) if self._faults.has_injected else (0, 0)
         self._runs.append(StepRun(step.name, step.description, missed, from_ms, to_ms, sorted(self._faults.remarks)))
+        self._board.report(self._runs[-1])
+        if recovered and not self._board.alarm:
+            self._live_check.examine(step.name)
         return recovered
+
+    def _claim(self) -> Step | None:
+        """Returns the next step that no other copy has taken."""
+        while self._queue:
+            if self._board.claim((step := self._queue.pop(0)).name):
+                return step
+        return None
+
+    @property
+    def _why_ended(self) -> str:
+        return ALARM if self.is_cut_short else self._obstacle
 
     def _victim(self, step: Step) -> int:
         """Chooses among the instances that have just made the request, or have just processed records."""
@@ -132,15 +157,16 @@ class StepRunner:
         }
         return self._chance.choice([one for one, at_ns in last.items() if max(last.values()) - at_ns < ACTIVE_NS])
 
-    def _await_recovery(self, deadline: float) -> bool:
+    def _await_recovery(self) -> bool:
         """After one stall the verdict is known, so a later one gets only a short timeout."""
         began, short_s = time.monotonic(), self._short_timeout_s
-        if not (stall := self._wait(deadline, short_s if self.stalls else 0)):
+        if not (stall := self._wait(short_s if self.stalls else 0)):
             return self.has_recovered
         if self.stalls:
             self._faults.remarks.add(f"Ordeal restarted an instance that had not recovered within {short_s:.0f} s")
         else:
             self.stalls.append(stall)
+            self._board.raise_alarm(f"{NOT_RECOVERED} {self._last_injected}")
         return self._restart([one.instance for one in stall.activities], began)
 
     def _restart(self, instances: list[int], waited_since: float) -> bool:
@@ -150,9 +176,9 @@ class StepRunner:
             self._faults.deadline += waited_s
         for one in instances:
             self._processes.restart(one, self._expire)
-        if self._wait(self._faults.deadline, self._app.start_s + self._short_timeout_s) or self._ends_at_stall:
+        if self._wait(self._app.start_s + self._short_timeout_s) or self._fails_fast:
             self._obstacle = f"{NOT_RECOVERED} {self._last_injected}"
-        return self.has_recovered and not self._ends_at_stall
+        return self.has_recovered and not self._fails_fast
 
     @property
     def _short_timeout_s(self) -> float:
@@ -179,14 +205,14 @@ class StepRunner:
             self._faults.wait(TRAFFIC_S)
         return True
 
-    def _wait(self, deadline: float, timeout_s: float) -> Stall | None:
+    def _wait(self, timeout_s: float) -> Stall | None:
         recovery, progress, cause = self._recovery, self._progress, self._last_injected
         recovery.begin()
         self.has_recovered, detector = False, StallDetector(progress, recovery, timeout_s)
         give_up_at = time.monotonic() + TIMEOUTS_MAX * self._app.patience_s + session_s(progress.logs)
         self._faults.wait(2 * POLL_S)
         progress.mark(progress.commit_interval_s < HELD_S or any(steps.matches(cause, one) for one in NEED_COMMITS))
-        while time.monotonic() < deadline:
+        while time.monotonic() < self._faults.deadline:
             self.has_recovered = all([progress.has_passed(), recovery.is_complete(), not self._faults.down])
             if self.has_recovered:
                 break
@@ -203,8 +229,22 @@ class StepRunner:
     def has_given_up(self) -> bool:
         return not self.has_recovered and self._obstacle.startswith(NOT_RECOVERED)
 
-    def finish(self) -> list[StepRun]:
+    def finish(self) -> None:
         self._monitor.observers.remove(self)
-        begun = {run.name for run in self._runs}
-        missed = [StepRun(step.name, step.description, self._obstacle) for step in self._steps if step.name not in begun]
-        return [*self._runs, *missed, *(StepRun(step.name, step.description, why) for step, why in self._left_out.items())]
+
+    def describe(self, evidence: Evidence, of_others: Collection[StepRun]) -> None:
+        """Only the first copy lists the steps that none has begun. `of_others` are those that the other copies have evidence of."""
+        evidence.steps, evidence.stalls, evidence.diversion = list(self._runs), self.stalls, self.diversion
+        if self.has_given_up() and len(set(self._board.claims.values())) > 1:  # the others have taken over, so no step shows it
+            evidence.doubts.append(f"the steps ended early, because {self._obstacle}")
+        if self._board.copy != FIRST:
+            return
+        begun = {run.name for run in (*self._runs, *of_others)}
+        for step in (step for step in self._steps if step.name not in begun):
+            copy = self._board.claims.get(step.name)
+            evidence.steps.append(StepRun(step.name, step.description, f"copy {copy} has no result" if copy else self._why_ended))
+        evidence.steps += [StepRun(step.name, step.description, why) for step, why in self._left_out.items()]
+        if self.is_cut_short:
+            evidence.doubts.append(f"the steps ended early, because {ALARM}")
+        else:
+            evidence.doubts += doubts_of([*evidence.steps, *of_others], self._app.steps, self._repeats)

@@ -1,0 +1,84 @@
+"""Runs one more copy of an application, with what the warm-up of the first copy has shown."""
+
+from dataclasses import asdict, dataclass
+from pathlib import Path
+from typing import Any
+
+from ordeal.app import inputs
+from ordeal.app.checking import checks
+from ordeal.app.declared.declaration import App
+from ordeal.app.declared.steps import Step
+from ordeal.app.logs import Logs, Record
+from ordeal.app.running.app_phases import AppPhases
+from ordeal.app.running.collector import Collector
+from ordeal.app.running.step_board import Board
+from ordeal.app.running.warmup import Warmup
+from ordeal.errors import OrdealError
+from ordeal.terminal import count
+
+FIRST_INPUTS = 200  # a rebalance may lose some of them, but state of the first copy makes the application skip them all
+
+
+@dataclass(frozen=True)
+class Inferred:
+    """What the first copy has inferred."""
+
+    app: App
+    warm_rate: int  # inputs per second at the end of its warm-up
+    outputs: int
+    interpolated: dict[tuple[int, str], frozenset[int]]
+    filtered: set[str]
+    repeating: list[str]
+    steps: list[Step]
+    board: Path
+
+    @classmethod
+    def of(cls, first: AppPhases) -> "Inferred":
+        outputs = sum(map(len, first.collector.records(first.logs)))
+        inferred = first.collector.interpolated, first.warmup.filtered, first.warmup.repeating
+        return cls(App.of(asdict(first.app)), first.warm_rate, outputs, *inferred, first.board.steps, first.board.file)
+
+
+class NoStepLeft(Exception):
+    """The other copies have taken all steps, so there is nothing to check."""
+
+
+class _LaterWarmup(Warmup):
+    """It has little to infer, but later values and traffic are compared with it, so it needs as many outputs as the first."""
+
+    def __init__(self, collector: Collector, first: Inferred):
+        super().__init__(collector)
+        self.filtered, self.repeating = first.filtered, first.repeating
+        self._outputs = min(first.outputs, (inputs.AMOUNTS + FIRST_INPUTS) * len(collector.app.outputs))
+
+    def poll(self, logs: Logs, now_ms: int, last: bool, records: list[list[Record]] | None = None) -> bool:
+        records = records or self.collector.records(logs)
+        return (last or sum(map(len, records)) >= self._outputs) and super().poll(logs, now_ms, last, records)
+
+
+class CopyPhases(AppPhases):
+    def __init__(self, first: Inferred, copy: int, *of_trial: Any):
+        super().__init__(*of_trial)
+        self.board, self._rate = Board(first.board, copy), first.app.rate
+        self.board.steps, self.collector.interpolated = first.steps, first.interpolated
+        self.warmup, self.is_warm = _LaterWarmup(self.collector, first), False
+        self.app.rate, self.app.adaptive_rate, self.app.resume = first.warm_rate, False, first.app.resume
+        for to, known in zip(self.app.outputs, first.app.outputs, strict=True):
+            to.match, to.expect, to.state = known.match, known.expect, known.state
+
+    def _rate_after_warmup(self) -> int:
+        return self._rate
+
+    def begin(self) -> None:
+        super().begin()
+        evidence = self.collector.collect(self.logs, self.collector.records(self.logs))
+        consumed = [one.id for one in evidence.visible_inputs if evidence.passed(one) and not evidence.before_first_commit(one)]
+        first = set(consumed[:FIRST_INPUTS])
+        if 2 * len(skipped := first & {one.id for one, _, _ in checks.missing_outputs(evidence)}) > len(first):
+            raise OrdealError(f"it skipped {len(skipped)} of its first {count(len(first), 'input')}, which the first copy had processed")
+        self.is_warm = True
+
+    def end(self, unhealthy: str) -> None:
+        if self.board.copy not in self.board.claims.values():
+            raise NoStepLeft
+        super().end(unhealthy)
