@@ -261,6 +261,7 @@ Status Nemesis::equip(const json& command) {
     if (!read) return fail(read.error());
     std::ranges::copy(scenario::faults_as_plan(read->script).steps, std::back_inserter(plan.steps));
   }
+  const Proxied proxied = plan::facilities_of(plan).contains(plan::Facility::message_proxy) ? Proxied::all : Proxied::clients;
   if (command.value("messages", false)) plan.steps.push_back({.verb = plan::Verb::net_message});
   std::map<plan::Facility, plan::Verb> needed = plan::facilities_of(plan);
   // A container holds on to its mount, and only a FUSE mount outlives a power cut.
@@ -274,7 +275,7 @@ Status Nemesis::equip(const json& command) {
     const bool is_of_proxy = facility == plan::Facility::message_proxy || facility == plan::Facility::link_engine;
     if (world_.loopback() != nullptr && is_of_proxy) continue;  // it already runs
     const Status installed = facility == plan::Facility::message_proxy
-                                 ? start_message_proxy(command)
+                                 ? start_message_proxy(command, proxied)
                                  : world_.equipment.install(facility, command, world_.network());
     if (!installed) return fail(installed.error().at(fmt::format("{} is not available", plan::verb_name(verb))));
   }
@@ -290,9 +291,9 @@ Result<sim::Protocol> Nemesis::controllers_protocol(const json& command) const {
   return controllers == "kafka" ? sim::Protocol::kafka : sim::Protocol::control;
 }
 
-Status Nemesis::start_message_proxy(const json& command) {
+Status Nemesis::start_message_proxy(const json& command, Proxied proxied) {
   const auto controllers = controllers_protocol(command);
-  return controllers ? world_.carry_messages(*controllers) : Status(fail(controllers.error()));
+  return controllers ? world_.carry_messages(*controllers, proxied) : Status(fail(controllers.error()));
 }
 
 Status Nemesis::build_on_loopback(const json& command, const World::Hosts& nodes, const World::Hosts& clients,

@@ -43,7 +43,7 @@ class Nemesis {
   Result<sim::Protocol> controllers_protocol(const nlohmann::json& command) const;
   Status build_on_loopback(const nlohmann::json& command, const World::Hosts& nodes, const World::Hosts& clients,
                            const std::map<Place, Place>& aliases);
-  Status start_message_proxy(const json& command);
+  Status start_message_proxy(const json& command, Proxied proxied);
   void spawn(const json& command, const json& re);
   void stop_process(const json& command, const json& re);
   void wait_process(const json& command, const json& re);

@@ -78,7 +78,7 @@ class World {
   Status build(const Hosts& nodes, const Hosts& clients, TcpProfile profile, std::map<Place, Place> aliases = {});
   Status add_ipv6_aliases(const std::vector<Ipv6Alias>& aliases);  // right after build()
   // Right after build(), for trials with faults on single messages. `controllers`: what their listener speaks.
-  Status carry_messages(sim::Protocol controllers);
+  Status carry_messages(sim::Protocol controllers, Proxied proxied);
   // Instead of build() and carry_messages(), where there are no namespaces.
   Status build_on_loopback(const Hosts& nodes, const Hosts& clients, const LoopbackSetup& setup);
   const LoopbackNetwork* loopback() const { return loopback_; }  // nullptr unless that was called

@@ -27,8 +27,8 @@ Status try_path(const Host& from, Place to) {
 
 }  // namespace
 
-Status World::carry_messages(sim::Protocol controllers) {
-  return watch_proxy(MessageFaults::start(network_.hosts(), controllers));
+Status World::carry_messages(sim::Protocol controllers, Proxied proxied) {
+  return watch_proxy(MessageFaults::start(network_.hosts(), controllers, proxied));
 }
 
 Status World::watch_proxy(Result<std::unique_ptr<MessageFaults>> started) {

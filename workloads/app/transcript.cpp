@@ -71,6 +71,7 @@ Transcript::Transcript(env::Env& env, const workload::LogConfig& config, Write w
       write_(std::move(write)),
       recorded_topics_{"__consumer_offsets", "__transaction_state"},
       cluster_(env, workload::native_cluster_options(config, "ordeal-transcript")),
+      offsets_(env, workload::native_cluster_options(config, "ordeal-transcript")),
       consumer_(cluster_, {.read_committed = false, .max_wait = 100ms, .min_bytes = 1 << 16}) {
   for (const workload::TopicSpec& topic : config.topics) recorded_topics_.insert(topic.name);
 }
@@ -130,7 +131,7 @@ Task<Status> Transcript::fetch_end_offsets() {
   if (!found) co_return found;
   for (auto& [tp, reading] : readings_) {
     if (!recorded_topics_.contains(tp.topic)) continue;  // others may still be written to
-    const auto listed = co_await cluster_.list_offset(tp, wire::kLatestTimestamp, now() + kRequestTimeout);
+    const auto listed = co_await offsets_.list_offset(tp, wire::kLatestTimestamp, now() + kRequestTimeout);
     if (!listed) co_return fail(listed.error().at(tp.to_string()));
     reading.end = listed->offset;
   }
@@ -155,6 +156,7 @@ Task<Status> Transcript::read_to_end(Instant deadline) {
     co_await read_a_while();
     while (!reached() && now() < deadline) co_await read_a_while();
   }
+  offsets_.close();
   cluster_.close();
   co_await consumer_.close();
   co_return verified;

@@ -44,6 +44,7 @@ class Transcript {
   std::set<std::string> recorded_topics_;  // topics whose records are written
   std::map<TopicPartition, Reading> readings_;
   client::NativeCluster cluster_;
+  client::NativeCluster offsets_;  // on the connections of cluster_, each request would wait behind a fetch
   client::NativeConsumer consumer_;
 };
 

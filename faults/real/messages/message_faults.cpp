@@ -32,12 +32,13 @@ Result<std::vector<Door>> open_doors(const std::vector<Host>& hosts, sim::Protoc
   return doors;
 }
 
-Result<NftTable> lead_to_doors(const Host& host) {
+Result<NftTable> lead_to_doors(const Host& host, Proxied proxied) {
   const InNetns inside(host.netns.get());
   auto table = NftTable::open(NftFamily::ipv4, "ordeal_messages");
   if (!table) return table;
   table->add_chain("arriving", "nat", NftHook::prerouting, -100);
   for (const ListenerClass listener : kListeners) {
+    if (proxied == Proxied::clients && listener != ListenerClass::client) continue;
     const std::uint16_t port = plan::listener_port(listener);
     table->add_rule("arriving", NftRule()
                                     .where(NftField::input_interface, ::if_nametoindex("eth0"))
@@ -68,14 +69,15 @@ Result<std::unique_ptr<MessageFaults>> MessageFaults::start_at(std::vector<Door>
   return made;
 }
 
-Result<std::unique_ptr<MessageFaults>> MessageFaults::start(const std::vector<Host>& hosts, sim::Protocol controllers) {
+Result<std::unique_ptr<MessageFaults>> MessageFaults::start(const std::vector<Host>& hosts, sim::Protocol controllers,
+                                                            Proxied proxied) {
   auto doors = open_doors(hosts, controllers);
   if (!doors) return fail(doors.error());
   auto made = start_at(std::move(*doors), hosts, {});
   if (!made) return made;
   for (const Host& host : hosts) {
     if (!host.id.starts_with('n')) continue;
-    auto table = lead_to_doors(host);
+    auto table = lead_to_doors(host, proxied);
     if (!table) return fail(table.error());
     (*made)->redirects_.push_back(std::move(*table));
   }

@@ -23,10 +23,14 @@ namespace ordeal::nemesis {
 // Where the carrier listens for those who dial `port`; connections are found by it when they are to be destroyed.
 constexpr std::uint16_t door_port(std::uint16_t port) { return static_cast<std::uint16_t>(port + 10'000); }
 
+// The connections that pass through the proxy. Replication is most of the traffic, and the proxy doubles its cost.
+enum class Proxied : std::uint8_t { clients, all };
+
 class MessageFaults {
  public:
   // Before any node runs. `controllers`: what is spoken on the control listener. The process dies with the nemesis.
-  static Result<std::unique_ptr<MessageFaults>> start(const std::vector<Host>& hosts, sim::Protocol controllers);
+  static Result<std::unique_ptr<MessageFaults>> start(const std::vector<Host>& hosts, sim::Protocol controllers,
+                                                      Proxied proxied);
   // Likewise, with listeners that the brokers advertise.
   static Result<std::unique_ptr<MessageFaults>> start_at(std::vector<Door> doors, const std::vector<Host>& hosts,
                                                          LinkOrders orders);

@@ -37,6 +37,8 @@ def _choose_steps(spec: Spec, arguments: argparse.Namespace, plan: plans.Plan) -
     if written and not obstacle:
         spec.app["steps"] = spec.app["steps"] or [steps.ALL]
         spec.plan_name, spec.plan_text, spec.faults = written.name, written.text, list(steps.VERBS)
+        if arguments.durability is None and "durability" not in plan.fields.get("cluster", {}):
+            spec.durability = "page-cache"  # no step cuts the power, so an fsync would only cost time
         spec.repeats_app_steps = arguments.time is not None or written.time_s is not None
         spec.time_s = spec.time_s if spec.repeats_app_steps else steps.EVERY_STEP_S * max(1, len(spec.app["stages"]))
 

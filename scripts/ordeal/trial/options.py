@@ -34,7 +34,7 @@ PLAN_WORKLOAD, PLAN_CLUSTER = plan_keys("workload"), plan_keys("cluster")
 
 def add_trial_options(p) -> None:
     """Options without a default here have one in DEFAULTS; None means `not given`, so that a plan may decide."""
-    p.add_argument("--time", metavar="T", help=f"how long the workload and the faults run, such as 90s or 2m (default {DEFAULTS['time']}, or until the rounds of the situations have run; about 3m for the steps of an application)")
+    p.add_argument("--time", metavar="T", help=f"how long the workload and the faults run, such as 90s or 2m (default {DEFAULTS['time']}, or until the rounds of the situations or the steps of an application have run)")
     p.add_argument("--plan", metavar="FILE|NAME", help="the fault plan: a file, or a name from `./ordeal plans` (default situations where it applies, and otherwise mixed; with --app, app-steps or app)")
     targets.add_choice(p, for_trials=True)
     app_flags.add_command(p)
@@ -60,7 +60,7 @@ def add_trial_options(p) -> None:
     cluster.add_argument("--rf", "--replication-factor", type=int, metavar="N", help=f"the replication factor (default {DEFAULTS['rf']})")
     cluster.add_argument("--min-isr", type=int, metavar="N", help=f"min.insync.replicas (default {DEFAULTS['min_isr']})")
     cluster.add_argument("--partitions", type=int, metavar="N", help=f"the number of partitions in the topic (default {DEFAULTS['partitions']})")
-    cluster.add_argument("--durability", choices=("fsync", "page-cache"), help="whether brokers fsync before they acknowledge a write (default fsync; page-cache for Apache Kafka)")
+    cluster.add_argument("--durability", choices=("fsync", "page-cache"), help="whether brokers fsync before they acknowledge a write (default fsync; page-cache for Apache Kafka and for the steps of an application)")
     cluster.add_argument("--security", type=str.lower, choices=credentials.PROTOCOLS, help="the security protocol of all listeners, with generated certificates and "
                         "passwords (default plaintext, or sasl_ssl if the plan has security faults); ssl uses client certificates, and SASL uses PLAIN")
     testbeds.add_options(cluster)

@@ -376,7 +376,8 @@ class Trial:
                 self.unrecovered = unhealthy
         if self._situations:
             self._situations.on_healed(healthy=not unhealthy)
-        self.monitor.sleep(min(AFTER_HEAL_S, self.spec.time_s / 5))
+        if not (self.app and self.app.steps):  # each step has ended with a recovery
+            self.monitor.sleep(min(AFTER_HEAL_S, self.spec.time_s / 5))
         return unhealthy
 
     def _wait_for_recovery(self, left_down: bool, limit: int) -> None:

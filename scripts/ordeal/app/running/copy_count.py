@@ -15,6 +15,7 @@ from ordeal.config.spec import Spec
 from ordeal.targets.disturbed.agent import network
 
 STEPS_MIN = 6  # per copy; fewer take less time than its warm-up and its drain
+STEP_LOAD = 0.5  # of the CPU load of the warm-up, which starts every process and has more inputs
 MEMORY_SHARE = 0.5  # of the machine's
 
 
@@ -72,6 +73,6 @@ class Load:
         processes = process_tree.below([nemesis])
         cpu_s = time.process_time() - self._own_cpu_s + sum(one.cpu_s for one in processes)
         memory = sum(one.memory for one in processes) + process_tree.below([os.getpid()])[0].memory
-        by_cpu = capacity.cpus() / slowdown / (cpu_s / (time.monotonic() - self._began))
+        by_cpu = capacity.cpus() / slowdown / (STEP_LOAD * cpu_s / (time.monotonic() - self._began))
         print("LOAD", cpu_s, time.monotonic() - self._began, by_cpu, memory >> 20, slowdown)
         return max(1, min(round(by_cpu), int(MEMORY_SHARE * capacity.memory() / memory), step_count // STEPS_MIN, steps.COPIES_MAX))

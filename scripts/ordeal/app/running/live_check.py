@@ -14,7 +14,7 @@ from ordeal.terminal import count
 
 CHECKED = (properties.LOST, properties.DUPLICATED, properties.STATE_LOW, properties.STATE_HIGH, properties.WITHOUT_COMMIT, properties.OF_ABORTED)
 LAG_S = 1  # the partitions are read independently, so an anomaly counts only if it is still there after this time
-PAUSE_FACTOR = 20  # of the time that an examination takes, which grows with the logs
+PAUSE_FACTOR = 50  # of the time that an examination takes, which grows with the logs
 
 
 class LiveCheck:

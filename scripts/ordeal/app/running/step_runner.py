@@ -62,6 +62,8 @@ class StepRunner:
         self._left_out: dict[Step, str] = {}
         self._steps = board.steps = board.steps or self._selected(spec.seed)
         self._queue = list(self._steps)
+        if board.copy != FIRST:  # otherwise the trial would end with one copy in a long step, and the others idle
+            self._queue.sort(key=lambda step: step.failure not in (*DURATIONS_S, *steps.OF_BROKERS))
         self.stalls: list[Stall] = []
         self.diversion: Diversion | None = None
         self._warmup = self._traffic()
