@@ -9,6 +9,7 @@
 #include "broker/base/config_groups.h"
 #include "broker/base/config_keys.h"
 #include "broker/base/config_listeners.h"
+#include "broker/base/config_roles.h"
 #include "broker/base/config_text.h"
 #include "broker/base/java_number.h"
 
@@ -109,10 +110,9 @@ Status fill_places(BrokerConfig& config, const Values& values) {
                     "follow the metadata log as observers",
                     config.voters.size(), kVotersMax));
   }
-  const std::vector<std::string> roles = split(values.text("process.roles"), ',');
-  if (roles.empty() || roles.size() > 2 || (roles.size() == 2 && roles[0] == roles[1]))
-    return wrong("process.roles must be broker, controller or both");
-  if (roles == std::vector<std::string>{"broker"} && config.voters.contains(config.node_id))
+  const Result<NodeRoles> roles = parse_roles(config.given);
+  if (!roles) return fail(roles.error());
+  if (*roles == NodeRoles::broker && config.voters.contains(config.node_id))
     return wrong("process.roles must include controller, because this node is in controller.quorum.voters");
   const std::string dirs = values.text("log.dirs").empty() ? values.text("log.dir") : values.text("log.dirs");
   const std::vector<std::string> parts = split(dirs, ',');

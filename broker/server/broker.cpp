@@ -5,6 +5,7 @@
 
 #include "broker/base/config_keys.h"
 #include "broker/base/check.h"
+#include "broker/base/config_roles.h"
 #include "broker/base/config_text.h"
 #include "broker/base/sample.h"
 #include "broker/log/log_dir.h"
@@ -32,10 +33,7 @@ Error with_remedy(Error error, const std::string& folder) {
   return error;
 }
 
-bool is_dedicated_controller(const BrokerConfig& config) {
-  const auto roles = config.given.find("process.roles");
-  return roles != config.given.end() && !roles->second.contains("broker");
-}
+bool is_dedicated_controller(const BrokerConfig& config) { return parse_roles(config.given) == NodeRoles::controller; }
 
 log::LogConfig log_config(const BrokerConfig& broker) {
   const TopicConfig& topic = broker.topic_defaults;

@@ -9,6 +9,7 @@
 #include "broker/simulated/sim_connection.h"
 #include "broker/simulated/sim_message_log.h"
 #include "broker/simulated/sim_network.h"
+#include "broker/wire/message_match.h"
 
 namespace ordeal::sim {
 namespace {
@@ -17,8 +18,7 @@ bool fits(const MessageFault& fault, const MessageId& message, const std::string
   if (!fault.from.empty() && fault.from != from) return false;
   if (!fault.to.empty() && fault.to != to) return false;
   if (fault.action == MessageFault::Action::damage && message.bytes < MessageFault::kWorthDamage) return false;
-  if (fault.api == message.name && message.name != message.api) return true;  // says by itself which way it goes
-  return fault.reply == message.reply && (fault.api.empty() || fault.api == message.api);
+  return is_of_kind(message, fault.api, fault.reply);
 }
 
 // For lengths alone: nothing to do with what is found.

@@ -144,7 +144,8 @@ Status RealStage::order(const nlohmann::json& order) {
   const std::string own = fmt::format("c{}", 1 + order.value("number", 0));
   const std::string host = wiring_.orders.contains(own) ? own : "c1";
   nlohmann::json line = order;
-  line.emplace("via", forwarding_broker());
+  const bool is_administrative = !order.contains("client") && order["verb"] != "clients" && order["verb"] != "send";
+  if (is_administrative && !order.contains("via")) line["via"] = forwarding_broker();
   const auto number = world_.equipment.send_order(wiring_.orders[host], line);
   if (!number) return fail(number.error());
   const auto reached = [&](const char* key) { return state_view_.reported(host, "orders").value(key, 0) >= *number; };

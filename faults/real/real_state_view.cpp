@@ -42,12 +42,14 @@ const nlohmann::json& RealStateView::newest(const std::string& key) const {
   const auto rank = [&](const std::string& host) {
     const nlohmann::json& row = reported(host, key);
     std::int64_t epochs = 0, led = 0;
-    if (!row.empty()) {
-      for (const auto& [name, other] : hosts_.at(host).state) {
-        if (name != key && key != "node") continue;
-        epochs += other.value("epoch", -1);
-        led += other.value("leads", false) ? 1 : 0;
-      }
+    const auto add = [&](const nlohmann::json& partition) {
+      epochs += partition.value("epoch", -1);
+      if (partition.value("leads", false)) ++led;
+    };
+    if (key == "node" && !row.empty()) {
+      for (const auto& [name, partition] : hosts_.at(host).state) add(partition);
+    } else if (!row.empty()) {
+      add(row);
     }
     return std::tuple(reported(host, "node").value("image", std::int64_t{-1}), !row.empty(), epochs,
                       host == view_.controller, led);

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "broker/wire/message_match.h"
+
 namespace ordeal::nemesis {
 
 using nlohmann::json;
@@ -16,11 +18,7 @@ constexpr std::string_view kFates[] = {"in_time", "after_close", "lost"};
 bool fits(const MessageRule& rule, const sim::MessageId& message, const std::string& from, const std::string& to) {
   if (!rule.from.empty() && rule.from != from) return false;
   if (!rule.to.empty() && rule.to != to) return false;
-  if (rule.api == message.name && message.name != message.api) return true;  // says by itself which way it goes
-  // So that one script runs on both brokers, these control messages of Ordeal's also have Kafka's names.
-  const bool by_kafka_name = (rule.api == "AlterPartition" && message.api == "alter_partition") ||
-                             (rule.api == "BrokerHeartbeat" && message.api == "broker_heartbeat");
-  return rule.reply == message.reply && (rule.api.empty() || rule.api == message.api || by_kafka_name);
+  return sim::is_of_kind(message, rule.api, rule.reply);
 }
 
 }  // namespace
