@@ -155,6 +155,17 @@ def test_a_rule_is_injected(kafka, rules, target):
     assert outcome(kafka, rules(FIX.replace("kafka.Log", target))) == ("intact", [(True, text)])
 
 
+def test_rules_are_checked_again_only_if_they_or_the_classes_have_changed(kafka, rules, fixed, monkeypatch):
+    checked = []
+    monkeypatch.setattr(byteman, "check", lambda files, *_: checked.append(files[0].read_text()))
+    other = FIX.replace("intact", "other")
+    for text in (FIX, FIX, other, FIX):
+        patched(kafka, rules(text))
+    jar(kafka.jars[0], fixed)
+    patched(kafka, rules(FIX))
+    assert checked == [FIX, other, FIX]
+
+
 def test_every_rule_must_be_injected(kafka, rules):
     _, results = outcome(kafka, rules(FIX + rule("fi", "kafka.Unused", "state", "NOTHING")))
     assert results[0][0] and results[1] == (False, "the patch fix.btm was not applied: no node injected its rule 'fi' into kafka.Unused")
@@ -189,6 +200,7 @@ def test_a_rule_that_byteman_disables_is_not_verified(kafka, rules, monkeypatch)
 )
 def test_a_bad_rule_is_rejected(kafka, rules, text, problem):
     assert problem in rejection(kafka, rules(text))
+    assert not list(kafka.cache.glob("*.checked"))
 
 
 @pytest.mark.parametrize(

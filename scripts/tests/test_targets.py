@@ -16,7 +16,7 @@ from ordeal.config import workloads
 from ordeal.config.addresses import Addresses
 from ordeal.errors import UNKNOWN, OrdealError
 from ordeal.targets import kafka
-from ordeal.targets.kafka import kafka_files
+from ordeal.targets.kafka import kafka_files, maven
 from ordeal.targets.base import Target
 from ordeal.terminal import Terminal
 from ordeal.toolchain import java_runtimes
@@ -122,7 +122,7 @@ def test_a_cluster_id_is_kafkas_alphabet_and_no_option():
 def test_the_default_version_is_the_poms():
     text = (ROOT / "scripts" / "kafka" / "pom.xml").read_text()
     assert f"<kafka.version>{kafka_files.DEFAULT_VERSION}</kafka.version>" in text
-    assert f"<version>{kafka_files.PLUGIN.split(':')[-1]}</version>" in text
+    assert f"<version>{maven.PLUGIN.split(':')[-1]}</version>" in text
 
 
 # ---- what must be there ----
@@ -165,9 +165,9 @@ def test_a_download_that_was_cut_short_is_no_cache(java, tmp_path, monkeypatch):
 
 
 def test_a_version_that_maven_does_not_know_is_said_with_its_words(java, tmp_path):
-    maven = java.parent / "mvn"
-    maven.write_text("#!/bin/sh\necho '[ERROR] Could not find artifact kafka_2.13:jar:4.99.0'\nexit 1\n")
-    maven.chmod(0o755)
+    program = java.parent / "mvn"
+    program.write_text("#!/bin/sh\necho '[ERROR] Could not find artifact kafka_2.13:jar:4.99.0'\nexit 1\n")
+    program.chmod(0o755)
     with pytest.raises(OrdealError, match="could not fetch Apache Kafka 4.99.0") as caught:
         kafka_files.from_maven("4.99.0", Terminal())
     assert "Could not find artifact" in caught.value.detail

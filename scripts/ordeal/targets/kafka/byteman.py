@@ -26,7 +26,7 @@ class Rule:
 
 def agent() -> Path:
     jar = paths.cache_dir() / "byteman" / f"byteman-{VERSION}.jar"
-    return maven.fetch([f"org.jboss.byteman:byteman:{VERSION}"], jar, f"Byteman {VERSION}", "install Maven, and check the network")
+    return maven.fetch([f"org.jboss.byteman:byteman:{VERSION}"], jar, f"Byteman {VERSION}")
 
 
 def rules_of(file: Path, text: str) -> list[Rule]:

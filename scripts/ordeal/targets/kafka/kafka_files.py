@@ -14,9 +14,9 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from ordeal import confinement, paths
-from ordeal.errors import HARNESS, USAGE, OrdealError, usage
+from ordeal.errors import USAGE, OrdealError, usage
 from ordeal.locks import locked
-from ordeal.targets.kafka import gradle_checkout
+from ordeal.targets.kafka import gradle_checkout, maven
 from ordeal.targets.kafka.kafka_releases import KRAFT, Release
 from ordeal.terminal import Terminal, seconds
 from ordeal.toolchain import java_runtimes
@@ -24,13 +24,10 @@ from ordeal.toolchain.java_runtimes import Runtime
 
 DEFAULT_VERSION = "4.4.0"  # the newest whose artifacts can all be resolved; scripts/kafka/pom.xml names it too
 FILES = paths.ROOT / "scripts" / "kafka"
-PLUGIN = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1"
 ARCHIVE_JAVA = 17  # the first long-term release that can create a class archive at exit
 OLD_LOGGING = {"logging.group": "org.slf4j", "logging.artifact": "slf4j-reload4j", "logging.version": "1.7.36"}  # before Kafka 4.0
-DOWNLOAD_S = 1800
 ARCHIVE_S = 120  # for one node to serve and stop, when the class archive is made
 
-_DOWNLOADED = re.compile(r"Downloaded from \S+: \S+?([^/\s]+) \(([\d.]+) ([kM]?B)")
 _NOT_CODE = re.compile(r"-(test|sources|javadoc|scaladoc)\.jar$")  # old distributions have these in libs too
 _NAME = re.compile(r'(?:id="(?:brokerconfigs_)?|<tr>\s*<td>|<li>\s*<b>)([a-z][a-z0-9]*\.[a-z0-9.]+|listeners|port)["<]')  # the markup differs by release
 
@@ -124,52 +121,20 @@ def from_maven(version: str, terminal: Terminal) -> Kafka:
 
 def _download(version: str, cache: Path, terminal: Terminal) -> None:
     release = Release.of(version)
-    if not shutil.which("mvn"):
-        raise OrdealError(f"Apache Kafka {version} is downloaded with Maven, but mvn is not installed",
-                          "apt-get install -y maven, or give an unpacked distribution with --kafka-home")
     terminal.line(f"  kafka     Apache Kafka {version} is not in {paths.shown(cache)}: fetching about 45 MB by Maven, once (seconds to minutes)")
     fresh, began = cache / "libs.new", time.monotonic()
     shutil.rmtree(fresh, ignore_errors=True)
-    command = ["mvn", "-B", "-f", str(FILES / "pom.xml"), f"{PLUGIN}:copy-dependencies", f"-Dkafka.version={version}",
-               f"-Dkafka.scala={release.scala}", f"-DoutputDirectory={fresh}", "-DincludeScope=runtime"]
-    command += [f"-D{key}={value}" for key, value in OLD_LOGGING.items() if not release.since("4.0")]
-    said = _followed(command, terminal)
+    arguments = ["-f", str(FILES / "pom.xml"), f"{maven.PLUGIN}:copy-dependencies", f"-Dkafka.version={version}",
+                 f"-Dkafka.scala={release.scala}", "-DincludeScope=runtime"]
+    arguments += [f"-D{key}={value}" for key, value in OLD_LOGGING.items() if not release.since("4.0")]
+    core = fresh / f"kafka_{release.scala}-{version}.jar"
+    maven.download(arguments, core, f"Apache Kafka {version}", "give an unpacked distribution with --kafka-home", terminal)
     jars = list(fresh.glob("*.jar"))
-    if not any(jar.name == f"kafka_{release.scala}-{version}.jar" for jar in jars):
-        raise OrdealError(f"Maven could not fetch Apache Kafka {version}", "check --kafka-version and the network; --kafka-home DIR needs neither",
-                          HARNESS, _told_by_maven(said))
     shutil.rmtree(cache / "libs", ignore_errors=True)
     fresh.rename(cache / "libs")
     size = sum(jar.stat().st_size for jar in (cache / "libs").glob("*.jar"))
     (cache / "complete").write_text(version + "\n")
     terminal.line(f"  kafka     {len(jars)} jars, {size / 1e6:.0f} MB in {seconds(time.monotonic() - began)}")
-
-
-def _told_by_maven(said: list[str]) -> str:
-    """The errors proper, without the advice on how to run Maven that follows each."""
-    errors = [line for line in said if line.startswith("[ERROR]") and "[Help" not in line.split("->")[0] and len(line) > len("[ERROR] ")]
-    advice = ("re-run Maven", "Re-run Maven", "For more information", "cwiki")
-    return "\n".join(line.split(" -> [Help")[0] for line in errors if not any(words in line for words in advice)) or "\n".join(said[-5:])
-
-
-def _followed(command: list[str], terminal: Terminal) -> list[str]:
-    """Runs Maven, showing what it downloads; its lines, without paint. What came of it is the caller's to look at."""
-    child = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace")
-    lines, count, size, until = [], 0, 0.0, time.monotonic() + DOWNLOAD_S
-    try:
-        for line in child.stdout:
-            lines.append(re.sub(r"\x1b\[[\d;]*m", "", line.rstrip("\n")))
-            if found := _DOWNLOADED.search(line):
-                count, size = count + 1, size + float(found[2]) * {"B": 1e-6, "kB": 1e-3, "MB": 1}[found[3]]
-                terminal.live("kafka", f"{count} files, {size:.0f} MB · {found[1]}")
-            if time.monotonic() > until:
-                raise OrdealError(f"Maven did not finish within {DOWNLOAD_S / 60:.0f} minutes", "check the network", HARNESS, "\n".join(lines[-15:]))
-        child.wait()
-    finally:
-        if child.poll() is None:
-            child.kill()
-            child.wait()
-    return [line for line in lines if "Download" not in line]
 
 
 # ---- class archive: what the JVM has parsed and verified once, so that each of three nodes need not ----

@@ -2,6 +2,7 @@
 
 import hashlib
 import itertools
+import json
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import TypeVar
@@ -54,8 +55,17 @@ def apply(given: Sequence[str], kafka: Kafka) -> PatchedKafka:
         for name, checksum in (item for patch in classes for item in patch.checksums.items()):
             build.checksums.setdefault(name, []).append(checksum)
     if files := build.of_kind(Rules):
-        byteman.check([file.path for file in files], [rule for file in files for rule in file.rules], build, build.checksums)
+        _check_once(files, build)
     return build
+
+
+def _check_once(files: list[Rules], build: PatchedKafka) -> None:
+    """The check starts a JVM, so a success is cached for these rules, classes and tools."""
+    inputs = json.dumps([[file.digest for file in files], build.checksums, byteman.VERSION, build.runtime.version])
+    marker = build.cache / f"rules-{hashlib.sha256(inputs.encode()).hexdigest()[:16]}.checked"
+    if not marker.exists():
+        byteman.check([file.path for file in files], [rule for file in files for rule in file.rules], build, build.checksums)
+        marker.touch()
 
 
 def _reject_overlaps(classes: list[Classes]) -> None:
