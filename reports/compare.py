@@ -5,7 +5,7 @@ from pathlib import Path
 from typing import Any
 from xml.etree import ElementTree
 
-from .escaping import markdown, markdown_code
+from .escaping import markdown, markdown_code, markdown_table
 from .junit import counted
 from .simulation import facts_of, write
 
@@ -68,8 +68,8 @@ def _spread(seconds: dict[str, float] | None) -> str:
 def _markdown(document: Document) -> str:
     lines = [f"## {headline(document)}: {markdown(document['conclusion'])}", "", markdown(document["sentence"]), ""]
     lines += [f"- {markdown(line)}" for line in (*titles(document), *document["notes"])]
-    for header, *rows in tables(document).values():
-        lines += ["", *(f"| {' | '.join(map(markdown, row))} |" for row in (header, ["---"] * len(header), *rows))]
+    for table in tables(document).values():
+        lines += ["", *markdown_table(*table)]
     return "\n".join([*lines, "", markdown_code(document["command"]), ""])
 
 

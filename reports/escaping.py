@@ -1,6 +1,7 @@
 """Escapes untrusted text, such as topic names and broker errors, for XML and Markdown."""
 
 import re
+from collections.abc import Sequence
 from xml.etree import ElementTree
 
 _NOT_XML = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\ud800-\udfff\ufffe\uffff]")
@@ -21,6 +22,10 @@ def xml_document(root: ElementTree.Element) -> str:
 def markdown(text: object) -> str:
     """Returns the text as one line that Markdown renders literally."""
     return " ".join(printable(str(text)).splitlines()).translate(_MARKDOWN)
+
+
+def markdown_table(header: Sequence[str], *rows: Sequence[str]) -> list[str]:
+    return [f"| {' | '.join(map(markdown, cells))} |" for cells in (header, ["---"] * len(header), *rows)]
 
 
 def markdown_code(text: str) -> str:

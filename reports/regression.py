@@ -5,7 +5,7 @@ from pathlib import Path
 from typing import Any
 from xml.etree import ElementTree
 
-from .escaping import markdown, markdown_code
+from .escaping import markdown, markdown_code, markdown_table
 from .junit import counted
 from .simulation import facts_of, write
 
@@ -48,10 +48,9 @@ def _cells(row: Document, directory: Path) -> Document:
 
 
 def _markdown(document: Document) -> str:
-    table = [["Bug", "Result", "Cause", "Details"], ["---"] * 4]
-    table += [[", ".join(row["names"]), word(row["exit"]), row["summary"], row["reason"]] for row in document["bugs"]]
+    rows = [[", ".join(row["names"]), word(row["exit"]), row["summary"], row["reason"]] for row in document["bugs"]]
     lines = [f"## {word(document['exit'])}: {markdown(document['sentence'])}", ""]
-    lines += [f"| {' | '.join(map(markdown, cells))} |" for cells in table]
+    lines += markdown_table(["Bug", "Result", "Cause", "Details"], *rows)
     return "\n".join([*lines, "", markdown_code(document["command"]), ""])
 
 

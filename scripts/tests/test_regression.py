@@ -10,6 +10,7 @@ from tree import ROOT
 from ordeal.errors import HARNESS, PASS, UNKNOWN, VIOLATION
 from ordeal.reports import regression as pages
 from ordeal.targets.kafka.kafka_properties import for_zookeeper
+from ordeal.trial import options
 from ordeal.validation import kafka_bugs, regression, regression_trials
 from ordeal.validation.replication_bugs import BUGS
 
@@ -71,11 +72,16 @@ def test_a_bug_passes_only_if_all_of_its_trials_pass(trials, code, reason):
     assert (row["exit"], row["reason"]) == (code, reason)
 
 
+def test_an_attempt_has_the_specification_of_its_command():
+    command = "./ordeal run --scenario kafka.zombie_follower"
+    assert regression_trials.Case("", options.of_command(command), 7).spec_of(2) == options.of_command(f"{command} --seed 9")
+
+
 def test_only_scenarios_with_the_same_cluster_and_no_lasting_fault_share_it():
     names = (
         "zombie_follower diverging_fetch pending_isr_expansion late_truncation_response stale_broker_epoch uncommitted_read_from_follower"
     )
-    cases = [regression_trials.Case(name, f"./ordeal run --scenario kafka.{name}", "lost-write", 1) for name in names.split()]
+    cases = [regression_trials.Case(name, options.of_command(f"./ordeal run --scenario kafka.{name}"), 1) for name in names.split()]
 
     def clusters(cases, may_share):
         return [[case.name for case in job.work.args[0]] for job in regression_trials.jobs_for(cases, may_share)]

@@ -96,6 +96,7 @@ class Scenario:
             "text": self.read["text"],
             "origin": self.path.name,
             "clients": self.read["clients"],
+            "property": self.read.get("property", ""),
             "faults": [*self.read.get("faults", []), *requests],
             "unclean": unclean,
             "dedicated_controller": self.has_dedicated_controller,

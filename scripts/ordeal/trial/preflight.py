@@ -23,14 +23,20 @@ def check_plan(spec: Spec, file: Path, watched: bool) -> None:
         raise usage(f"plan {spec.plan_name}: {done.stderr.strip().removeprefix(f'{file}: ')}", plans.HELP)
 
 
+def unsupported_fault(spec: Spec, target: Target) -> tuple[str, str] | None:
+    """Returns the first of the trial's faults that the target does not support, with the reason."""
+    found = ((verb, reason) for pattern, reason in target.unsupported().items() for verb in fnmatch.filter(spec.all_faults, pattern))
+    return next(found, None)
+
+
 def check_target(spec: Spec, target: Target) -> None:
     """Rejects faults that the nemesis supports, but not with this target."""
-    for pattern, reason in target.unsupported().items():
-        for verb in fnmatch.filter(spec.all_faults, pattern):
-            if spec.testbed == LOOPBACK and verb in catalog.unsupported(LOOPBACK):
-                raise usage(f"plan {spec.plan_name}: {verb} is not supported: {reason}", shared_network.HINT)
-            cause = f"{verb} is not supported with {target.title}: {reason}"
-            raise usage(f"plan {spec.plan_name}: {cause}", "use another plan or another --target")
+    if unsupported := unsupported_fault(spec, target):
+        verb, reason = unsupported
+        if spec.testbed == LOOPBACK and verb in catalog.unsupported(LOOPBACK):
+            raise usage(f"plan {spec.plan_name}: {verb} is not supported: {reason}", shared_network.HINT)
+        cause = f"{verb} is not supported with {target.title}: {reason}"
+        raise usage(f"plan {spec.plan_name}: {cause}", "use another plan or another --target")
     for verb in set(spec.all_faults) - {verb for injector in target.injectors for verb in injector.verbs}:
         if needed := {"pod": "kubernetes", "dns": "docker or kubernetes"}.get(verb.partition(".")[0]):
             raise usage(f"plan {spec.plan_name}: {verb} is not supported with {target.title}", f"use --target {needed}")

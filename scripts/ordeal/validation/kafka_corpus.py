@@ -12,8 +12,8 @@ from ordeal.campaign.runner import Runner
 from ordeal.compare import sides
 from ordeal.compare.comparison import Outcome
 from ordeal.compare.series import Series
-from ordeal.errors import meant, usage
 from ordeal.locks import locked
+from ordeal.validation import selection
 from ordeal.validation.kafka_bugs import BUGS, Bug
 
 Row = dict[str, Any]
@@ -25,11 +25,7 @@ ATTEMPTS_PER_TRIAL = 2
 
 
 def select(name: str | None) -> list[Bug]:
-    chosen = [bug for bug in BUGS if name is None or name.upper() in bug.names]
-    if not chosen:
-        known = [bug.id for bug in BUGS]
-        raise usage(f"no published bug {name} has a scenario{meant(str(name), known)}", f"one of: {', '.join(known)}")
-    return chosen
+    return selection.select(BUGS, name, lambda bug: bug.names, f"no published bug {name} has a scenario")
 
 
 def reproduce(bug: Bug, seeds: range, runner: Runner) -> Row | None:

@@ -1,8 +1,9 @@
 """`ordeal corpus --against`: tests one build for every known bug of leader epochs and replication."""
 
 import argparse
+import copy
 import dataclasses
-import fnmatch
+import functools
 import json
 import shlex
 import time
@@ -13,17 +14,16 @@ from ordeal import capacity, facts, paths, targets
 from ordeal.campaign import ledger, runner, shards
 from ordeal.campaign.documents import Row
 from ordeal.compare import progress, sides
-from ordeal.config import scenarios
 from ordeal.config.spec import Spec
-from ordeal.errors import PASS, UNKNOWN, VIOLATION, meant, usage, worst
+from ordeal.errors import PASS, UNKNOWN, VIOLATION, usage, worst
 from ordeal.reports.regression import word, write_all
 from ordeal.targets.base import Target
 from ordeal.targets.kafka import KafkaBroker
 from ordeal.targets.kafka.kafka_releases import KRAFT
 from ordeal.terminal import Terminal, count, seconds
 from ordeal.toolchain import build
-from ordeal.trial import options
-from ordeal.validation import regression_trials
+from ordeal.trial import options, preflight
+from ordeal.validation import regression_trials, selection
 from ordeal.validation.regression_trials import ATTEMPTS, Case
 from ordeal.validation.replication_bugs import BUGS, Bug
 
@@ -40,12 +40,13 @@ def run(arguments: argparse.Namespace, terminal: Terminal) -> int:
     words = sides.options_of(arguments.against)
     build.ensure(terminal)
     commands = {bug: _command(bug, words) for bug in shards.of(arguments.shard, every)}
-    specs = {bug: options.of_command(command) for bug, command in commands.items()}
-    target = _ready_target(options.of_command(_command(BUGS[0], words)), terminal)
+    resolved = functools.cache(options.of_command)  # bugs can share a scenario
+    specs = {bug: resolved(command) for bug, command in commands.items()}
+    target = _ready_target(resolved(next(iter(commands.values()), _command(BUGS[0], words))), terminal)
     obstacles = {bug: obstacle(bug, spec, target) for bug, spec in specs.items()}
     own = ledger.OwnLedger("regression", arguments.out, ledger.fingerprint_of_trials(specs.values(), runner.identity_of(arguments)))
     seeds = range(own.new_seed, own.new_seed + ATTEMPTS * (arguments.trials or 1), ATTEMPTS)
-    cases = {bug: _case(bug, command) for bug, command in commands.items() if not obstacles[bug]}
+    cases = {bug: _case(bug, spec) for bug, spec in specs.items() if not obstacles[bug]}
     trials = [dataclasses.replace(case, seed=seed) for seed in seeds for case in dict.fromkeys(cases.values())]
     title = _title(target)
     terminal.line(f"ordeal regression suite · {title} · {count(len(cases), 'bug')} in {count(len(trials), 'trial')}")
@@ -76,27 +77,23 @@ def run(arguments: argparse.Namespace, terminal: Terminal) -> int:
 
 def select(name: str | None) -> list[Bug]:
     """A bug can also be named by its mutation."""
-    chosen = [bug for bug in BUGS if name is None or name.lower() in (one.lower() for one in (*bug.names, bug.mutation) if one)]
-    if not chosen:
-        known = list(dict.fromkeys(one for bug in BUGS for one in bug.names))
-        raise usage(f"the regression suite has no bug {name}{meant(str(name), known)}", f"one of: {', '.join(known)}")
-    return chosen
+    return selection.select(BUGS, name, lambda bug: [*bug.names, *filter(None, [bug.mutation])], f"the regression suite has no bug {name}")
 
 
 def _command(bug: Bug, words: list[str]) -> str:
     return shlex.join([paths.COMMAND, "run", *shlex.split(bug.options), *words, "--scenario", bug.scenario])
 
 
-def _case(bug: Bug, command: str) -> Case:
+def _case(bug: Bug, spec: Spec) -> Case:
     name = bug.scenario.removeprefix("kafka.") + (f".{bug.id}" if bug.options else "")
-    return Case(name, command, scenarios.find(bug.scenario).read["property"], seed=0)
+    return Case(name, spec, seed=0)
 
 
 def _ready_target(spec: Spec, terminal: Terminal) -> Target:
     """Downloads and checks the build once, before the trials that need it run in parallel."""
     if spec.target not in (targets.DEFAULT, KafkaBroker.name):
         raise usage(f"--against: the scenarios do not run on --target {spec.target}", "name a build of Ordeal's broker or of Apache Kafka")
-    target = targets.find(spec.target)(spec)
+    target = targets.find(spec.target)(copy.deepcopy(spec))  # it adapts the settings to its release
     target.make_ready(terminal)
     return target
 
@@ -114,8 +111,8 @@ def obstacle(bug: Bug, spec: Spec, target: Target) -> str:
             return f"its scenario needs Kafka {bug.since} or later"
         if bug.needs_kraft and target.mode != KRAFT:
             return "its scenario needs KRaft"
-    unsupported = target.unsupported().items()
-    return next((f"its scenario needs {verb}: {why}" for verbs, why in unsupported for verb in fnmatch.filter(spec.all_faults, verbs)), "")
+    unsupported = preflight.unsupported_fault(spec, target)
+    return f"its scenario needs {': '.join(unsupported)}" if unsupported else ""
 
 
 def _clusters_at_once(target: Target) -> int:

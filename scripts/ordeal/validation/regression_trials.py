@@ -5,14 +5,14 @@ import functools
 import itertools
 import math
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 
 from ordeal.campaign import jobs
 from ordeal.campaign.documents import Row
 from ordeal.compare import series
 from ordeal.config.spec import Spec
 from ordeal.errors import HARNESS, PASS, UNKNOWN, VIOLATION, worst
-from ordeal.trial import options, shared_cluster
+from ordeal.trial import shared_cluster
 from ordeal.trial.shared_cluster import SharedCluster
 from ordeal.trial.trial import Trial
 
@@ -25,19 +25,19 @@ class Case:
     """One trial, which may decide several bugs."""
 
     name: str  # of its run directory, before the seed
-    command: str  # without the seed
-    property: str  # that it must have checked in order to pass
+    spec: Spec = field(compare=False)  # its command has no seed
     seed: int  # of the first attempt; the others take the following ones
 
-    def spec(self, attempt: int = 0) -> Spec:
-        return options.of_command(f"{self.command} --seed {self.seed + attempt}")
+    def spec_of(self, attempt: int) -> Spec:
+        seed = self.seed + attempt
+        return replace(self.spec, seed=seed, command=f"{self.spec.command} --seed {seed}")
 
 
 def jobs_for(cases: Sequence[Case], may_share: bool) -> list[jobs.Job]:
     """Returns one job per cluster, the longest first. Its outcome has one entry of `cases` for each of its own."""
     groups: dict[object, list[Case]] = {}
     for case in cases:
-        groups.setdefault((may_share and shared_cluster.sharing_key(case.spec())) or case, []).append(case)
+        groups.setdefault((may_share and shared_cluster.sharing_key(case.spec)) or case, []).append(case)
     parts = [
         group[first::count] for group in groups.values() for count in [math.ceil(len(group) / TRIALS_PER_CLUSTER)] for first in range(count)
     ]
@@ -56,11 +56,11 @@ def _run_all(cases: list[Case], site: jobs.Site) -> Row:
 def _decide(case: Case, cluster: SharedCluster, make: jobs.MakeTrial, site: jobs.Site) -> Row:
     """Only a missed state is retried. A crash or a cluster that does not recover may be the bug itself."""
     for attempt in itertools.count():
-        job = jobs.trial_job(f"{case.name}-{case.seed + attempt}", case.spec(attempt), functools.partial(series.measure, []), make=make)
+        job = jobs.trial_job(f"{case.name}-{case.seed + attempt}", case.spec_of(attempt), functools.partial(series.measure, []), make=make)
         row = job.run(site)
         if row["exit"] != PASS:
             cluster.close()
-        code, sentence = conclusion(row, case.property)
+        code, sentence = conclusion(row, case.spec.script["property"])
         if code != UNKNOWN or row["undecided"] or attempt + 1 == ATTEMPTS:
             break
     facts = {"name": case.name, "seed": job.seed, "run": row["folder"], "attempts": attempt + 1, "took_s": row["took_s"]}
