@@ -117,6 +117,18 @@ def test_a_trace_is_completed_by_the_longest_log_and_what_was_seen_is_kept(tmp_p
     assert len((tmp_path / "seen.jsonl").read_text().splitlines()) == 3
 
 
+def test_the_elections_before_a_trial_on_a_shared_cluster_are_left_out(tmp_path):
+    trace = tmp_path / "trace.jsonl"
+    (tmp_path / metadata.FOLDER).mkdir()
+    log = batch(0, 5000, topic(), partition(1)) + batch(2, 5100, change(_1=struct.pack(">i", 2)))
+    (tmp_path / metadata.FOLDER / "00000000000000000000.log").write_bytes(log)
+    seen = json.dumps({"t": 4_200_000_000, "w": 5200, "n": 2, "k": "partition.leader", "topic": "t"}) + '\n{"t": 43'
+    trace.write_text(seen)
+    metadata.complete(trace, [tmp_path], since_ns=4_050_000_000)
+    assert [row["n"] for row in map(json.loads, trace.read_text().splitlines()) if row["k"] == "partition.leader"] == [2]
+    assert (tmp_path / "seen.jsonl").read_text() == seen
+
+
 def test_a_log_that_begins_after_a_snapshot_is_not_the_whole_story(tmp_path):
     (tmp_path / metadata.FOLDER).mkdir()
     (tmp_path / metadata.FOLDER / "00000000000000000500.log").write_bytes(batch(500, 1, topic()))

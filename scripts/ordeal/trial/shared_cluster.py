@@ -13,6 +13,7 @@ from ordeal import runs
 from ordeal.config.spec import Spec
 from ordeal.errors import OrdealError
 from ordeal.kafka import admin
+from ordeal.targets.kafka import KafkaBroker
 from ordeal.terminal import Terminal
 from ordeal.testbed import dialer_process
 from ordeal.testbed.nemesis import Nemesis
@@ -76,7 +77,7 @@ class _Guest(Trial):
     def __init__(self, spec: Spec, terminal: Terminal, servers: _Servers):
         super().__init__(spec, terminal)
         spec.subnet, spec.first_port = servers.spec.subnet, servers.spec.first_port
-        self._servers, self._began_ns = servers, time.monotonic_ns()
+        self._servers = servers
 
     def _prepare_brokers(self) -> None:
         """They are running already."""
@@ -87,7 +88,8 @@ class _Guest(Trial):
         if self._servers.topics:
             self._delete(self._servers.topics, nemesis)
         self._servers.topics = tuple(topic["name"] for topic in self.spec.workload_extra["topics"])
-        self._began_ns = time.monotonic_ns()
+        assert isinstance(self.target, KafkaBroker)
+        self.target.began_ns = time.monotonic_ns()
         self._record_faults_in(self.folder)
 
     def _record_faults_in(self, directory: Path) -> None:
@@ -116,10 +118,3 @@ class _Guest(Trial):
         self._record_faults_in(self._servers.folder)
         for node in self.target.servers():
             shutil.copytree(self.target.folder(self._servers.folder, node), self.target.folder(self.folder, node), ignore=NOT_COPIED)
-
-    def _stop(self) -> None:
-        """Kafka's metadata log also has the elections of the earlier topics, which had the same names."""
-        super()._stop()
-        for trace in self.target.trace_files(self.folder):
-            lines = trace.read_text().splitlines(keepends=True)
-            trace.write_text("".join(line for line in lines if line.endswith("}\n") and json.loads(line)["t"] >= self._began_ns))

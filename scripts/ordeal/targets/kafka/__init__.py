@@ -55,6 +55,7 @@ class KafkaBroker(Target):
         self.patched: patched_build.PatchedKafka | None = None  # the first build with --kafka-patch
         self.mode = KRAFT
         self.dynamic_quorum = "quorum.voters" in spec.all_faults  # KIP-853
+        self.began_ns = 0  # on a shared cluster, earlier metadata belongs to other trials, whose topics had the same names
         self._unread = ""  # why the metadata log could not be read
         self._left_out: list[str] = []
         self._storage_plugin: Path | None = None
@@ -245,7 +246,7 @@ class KafkaBroker(Target):
         if self.mode == ZOOKEEPER:
             return
         try:
-            kafka_metadata.complete(self.trace_files(run)[0], [self.data(run, n) for n in self.servers()])
+            kafka_metadata.complete(self.trace_files(run)[0], [self.data(run, n) for n in self.servers()], self.began_ns)
         except (Malformed, OSError, ValueError) as error:
             self._unread = str(error)
 

@@ -186,8 +186,8 @@ def of_topics(rows: list[dict], topics) -> list[dict]:
     return [row for row in named if row["k"]]
 
 
-def complete(trace: Path, data_folders: list[Path]) -> None:
-    """Puts what the log says of partitions in the place of what the watcher saw; what it saw is kept beside it."""
+def complete(trace: Path, data_folders: list[Path], since_ns: int = 0) -> None:
+    """Replaces the watcher's events of partitions with those that the log has from `since_ns` on. Its own trace becomes seen.jsonl."""
     seen = [json.loads(line) for line in trace.read_text().splitlines() if line.endswith("}")]
     timed = [row["t"] - row["w"] * 1_000_000 for row in seen if "t" in row and "w" in row]
     if not timed:
@@ -199,7 +199,7 @@ def complete(trace: Path, data_folders: list[Path]) -> None:
     told = [{"t": row["w"] * 1_000_000 + ahead, **row} for row in rows_of(whole_log(data_folders))]
     wanted = {row.get("topic") for row in seen if row.get("topic")}
     told = of_topics(told, wanted)
-    rows = [row for row in seen if row.get("k") not in OF_PARTITIONS] + [row for row in told if row["t"] <= until]
+    rows = [row for row in seen if row.get("k") not in OF_PARTITIONS] + [row for row in told if since_ns <= row["t"] <= until]
     trace.rename(trace.with_name("seen.jsonl"))
     rows.sort(key=lambda row: row["t"])
     trace.write_text("".join(json.dumps(row) + "\n" for row in rows))
