@@ -131,6 +131,12 @@ def test_dedicated_controllers_are_the_only_voters(target_of, tmp_path):
     assert broker["controller.quorum.voters"] == "91@10.77.0.91:9094,92@10.77.0.92:9094,93@10.77.0.93:9094"
 
 
+@pytest.mark.parametrize(("option", "controllers"), [("", [91]), ("--metadata-nodes 0", []), ("--metadata-nodes 2", [91, 92])])
+def test_a_scenario_gets_its_dedicated_controller_unless_the_option_decides(target_of, option, controllers):
+    target = target_of(f"4.4.0 --scenario kafka.stale_broker_epoch {option}")
+    assert target.metadata_nodes() == controllers and bool(target.verdict_notes) == (not controllers)
+
+
 def test_a_range_of_releases_crosses_major_versions():
     assert kafka_releases.between("0.11.0.3", "2.0.1") == ["0.11.0.3", "1.0.0", "1.1.0", "2.0.0", "2.0.1"]
 

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "broker/base/config_roles.h"
 #include "broker/meta/topic_config.h"
 #include "broker/wire/api.h"
 #include "faults/scenario/refusals.h"
@@ -91,6 +92,9 @@ Result<TrialOptions> trial_options(const scenario::Scenario& scenario, bool with
   if (cluster.nodes < 1 || cluster.nodes > 7) return fail(Errc::invalid_argument,
       "a simulation must have 1 to 7 nodes");
   cluster.config = scenario.cluster.set;
+  // A script that asks for a dedicated controller gets combined nodes, because the simulator has no others.
+  if (!scenario.script.empty() && parse_roles(cluster.config) == NodeRoles::broker)
+    cluster.config.erase("process.roles");
   const scenario::NetworkSpec& network = scenario.cluster.network;
   cluster.network.latency_min = network.latency_min;
   cluster.network.latency_max = std::max(network.latency_min, network.latency_max);

@@ -25,6 +25,7 @@ script:
   - {wait: "end(deaf, t/0) == 4 and end(second, t/0) == 3", message: one replica lacks the uncommitted record}
   - run: 1s  # the producer stops retrying
   - hold: {as: stale, api: Fetch, from: deaf, to: first, count: 1000}
+  - {expect: "not (controller() in nodes())", message: the controller is a dedicated node}  # a voter would elect another one
   - hold: {as: metadata, api: Fetch, from: deaf, to: controller(), count: 1000}  # a KRaft broker fetches its metadata
   - {net.message: {from: controller(), to: deaf}, params: {action: hold, count: 100000}, as: updates}  # Ordeal's broker is sent it
   - {wait: "held(metadata) + held(updates) > 0", message: its metadata is delayed}

@@ -22,6 +22,7 @@ script:
   - send: {topic: t, count: 3}
   - {wait: "acked() == 3 and leads(first, t/0)", message: the preferred replica has acknowledged three records}
   - hold: {as: tail, api: Fetch, reply: true, from: first, to: short, count: 1000}
+  - {expect: "not (controller() in nodes())", message: the controller is a dedicated node}  # a voter would elect another one
   - hold: {as: metadata, api: Fetch, from: first, to: controller(), count: 1000}  # a KRaft broker fetches its metadata
   - {net.message: {from: controller(), to: first}, params: {action: hold, count: 100000}, as: updates}  # Ordeal's broker is sent it
   - {wait: "held(metadata) + held(updates) > 0", message: its metadata is delayed}

@@ -152,6 +152,13 @@ class Target:
         """The ZooKeeper servers or dedicated controllers, numbered from layout.FIRST_METADATA_NODE. node() starts them too."""
         return []
 
+    def note_combined_nodes(self, terminal: Terminal) -> None:
+        """Explains in advance why a scenario that does not get its dedicated controller may end as UNKNOWN."""
+        if self.spec.script.get("dedicated_controller") and not self.metadata_nodes():
+            note = "the scenario has no dedicated controller here, which can keep it from reaching its state"
+            self.verdict_notes = [*self.verdict_notes, note]
+            terminal.line(f"  {note}")
+
     def servers(self) -> list[int]:
         return [*self.metadata_nodes(), *self.nodes()]
 

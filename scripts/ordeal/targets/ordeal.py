@@ -2,6 +2,7 @@
 
 import os
 import subprocess
+import tempfile
 from pathlib import Path
 
 from ordeal import layout, paths
@@ -19,6 +20,7 @@ class OrdealBroker(Target):
     title = "ordeal"
     controllers = "ordeal"
     OPTIONS = ("broker_binary",)
+    _has_roles = True  # whether every build of the trial can be only a broker or only a controller
 
     @classmethod
     def add_options(cls, p) -> None:
@@ -28,9 +30,22 @@ class OrdealBroker(Target):
         return self.spec.target_options.get("broker_binary") or str(paths.binary("ordeal-broker"))
 
     def make_ready(self, terminal) -> None:
-        for given in (self.spec.target_options.get("broker_binary"), self.spec.upgrade_to):
-            if given and not (os.path.isfile(given) and os.access(given, os.X_OK)):
+        builds = [given for given in (self.spec.target_options.get("broker_binary"), self.spec.upgrade_to) if given]
+        for given in builds:
+            if not (os.path.isfile(given) and os.access(given, os.X_OK)):
                 raise usage(f"{given} is not an executable file", "name a build of ordeal-broker")
+        if self.spec.script.get("dedicated_controller"):
+            self._has_roles = all(map(self._accepts_single_role, builds))
+        self.note_combined_nodes(terminal)
+
+    def _accepts_single_role(self, program: str) -> bool:
+        """Earlier releases have only combined nodes. prepare() reports any other rejected setting."""
+        controller = layout.FIRST_METADATA_NODE
+        settings = layout.node_properties(self.spec, controller, Path("/"), [controller])
+        with tempfile.NamedTemporaryFile("w") as config:
+            print(*(f"{key}={value}" for key, value in settings.items()), sep="\n", file=config, flush=True)
+            done = subprocess.run([program, "--config", config.name, "--check-config"], capture_output=True, text=True)
+        return done.returncode == 0 or "process.roles" not in done.stderr
 
     def upgraded_argv(self, run: Path, node: int) -> list[str]:
         return [self.spec.upgrade_to, *self.node(run, node)["argv"][1:]]
@@ -40,13 +55,14 @@ class OrdealBroker(Target):
         return {name: build for name, build in builds.items() if build}
 
     def metadata_nodes(self) -> list[int]:
-        return [layout.FIRST_METADATA_NODE] if self.spec.script.get("dedicated_controller") else []
+        return [layout.FIRST_METADATA_NODE] if self.spec.script.get("dedicated_controller") and self._has_roles else []
 
     def prepare(self, run: Path) -> None:
         security = self.security_settings()
         for node in self.servers():
             config = layout.write_node(self.spec, node, run, security, self.metadata_nodes())
-            done = subprocess.run([self._program(), "--config", str(config), "--check-config"], capture_output=True, text=True)
+            command = [self._program(), "--config", str(config), *self.state_words(config.parent), "--check-config"]
+            done = subprocess.run(command, capture_output=True, text=True)
             if done.returncode != 0:
                 raise refused("broker settings", done.returncode, done.stdout + done.stderr)
 

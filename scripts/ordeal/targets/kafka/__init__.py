@@ -98,6 +98,7 @@ class KafkaBroker(Target):
                 raise usage(f"--upgrade-to {upgrade}: the brokers already start with that build")
         self._choose_mode(given.get("kafka_mode"))
         self._fit(terminal)
+        self.note_combined_nodes(terminal)
         self.patched = patched_build.apply(given["kafka_patch"], self.kafka) if given.get("kafka_patch") else None
         known = set().union(*(build.names() for build in (*self.builds, self.patched) if build))
         if self.spec.situations:
@@ -120,12 +121,9 @@ class KafkaBroker(Target):
             raise usage(f"--kafka-mode {wanted}: {self.title} can be tested only with {modes[0]}", "leave out --kafka-mode")
         self.mode = wanted or modes[0]
         self.controllers = "zookeeper" if self.mode == ZOOKEEPER else "kafka"
-        fewest = self._fewest_metadata_nodes()
+        fewest = METADATA_NODES_MIN[self.mode]
         if not fewest <= self.spec.target_options.get("metadata_nodes", fewest) <= layout.VOTERS_MAX:
-            raise usage(f"--metadata-nodes must be {fewest} to {layout.VOTERS_MAX} with {'this scenario' if self.spec.script else self.mode}")
-
-    def _fewest_metadata_nodes(self) -> int:
-        return 1 if self.spec.script.get("dedicated_controller") else METADATA_NODES_MIN[self.mode]
+            raise usage(f"--metadata-nodes must be {fewest} to {layout.VOTERS_MAX} with {self.mode}")
 
     def _fit(self, terminal: Terminal) -> None:
         release = self.oldest.release
@@ -153,7 +151,8 @@ class KafkaBroker(Target):
         return found | super().unsupported()
 
     def metadata_nodes(self) -> list[int]:
-        count = self.spec.target_options.get("metadata_nodes", self._fewest_metadata_nodes())
+        default = 1 if self.spec.script.get("dedicated_controller") else METADATA_NODES_MIN[self.mode]
+        count = self.spec.target_options.get("metadata_nodes", default)
         return list(range(layout.FIRST_METADATA_NODE, layout.FIRST_METADATA_NODE + count))
 
     def patched_nodes(self) -> list[int]:
