@@ -55,6 +55,7 @@ class KafkaBroker(Target):
         self.patched: patched_build.PatchedKafka | None = None  # the first build with --kafka-patch
         self.mode = KRAFT
         self.dynamic_quorum = "quorum.voters" in spec.all_faults  # KIP-853
+        self.began_ns = 0  # on a shared cluster, earlier metadata belongs to other trials, whose topics had the same names
         self._unread = ""  # why the metadata log could not be read
         self._left_out: list[str] = []
         self._storage_plugin: Path | None = None
@@ -97,6 +98,7 @@ class KafkaBroker(Target):
                 raise usage(f"--upgrade-to {upgrade}: the brokers already start with that build")
         self._choose_mode(given.get("kafka_mode"))
         self._fit(terminal)
+        self.note_combined_nodes(terminal)
         self.patched = patched_build.apply(given["kafka_patch"], self.kafka) if given.get("kafka_patch") else None
         known = set().union(*(build.names() for build in (*self.builds, self.patched) if build))
         if self.spec.situations:
@@ -119,12 +121,9 @@ class KafkaBroker(Target):
             raise usage(f"--kafka-mode {wanted}: {self.title} can be tested only with {modes[0]}", "leave out --kafka-mode")
         self.mode = wanted or modes[0]
         self.controllers = "zookeeper" if self.mode == ZOOKEEPER else "kafka"
-        fewest = self._fewest_metadata_nodes()
+        fewest = METADATA_NODES_MIN[self.mode]
         if not fewest <= self.spec.target_options.get("metadata_nodes", fewest) <= layout.VOTERS_MAX:
-            raise usage(f"--metadata-nodes must be {fewest} to {layout.VOTERS_MAX} with {'this scenario' if self.spec.script else self.mode}")
-
-    def _fewest_metadata_nodes(self) -> int:
-        return 1 if self.spec.script.get("dedicated_controller") else METADATA_NODES_MIN[self.mode]
+            raise usage(f"--metadata-nodes must be {fewest} to {layout.VOTERS_MAX} with {self.mode}")
 
     def _fit(self, terminal: Terminal) -> None:
         release = self.oldest.release
@@ -152,7 +151,8 @@ class KafkaBroker(Target):
         return found | super().unsupported()
 
     def metadata_nodes(self) -> list[int]:
-        count = self.spec.target_options.get("metadata_nodes", self._fewest_metadata_nodes())
+        default = 1 if self.spec.script.get("dedicated_controller") else METADATA_NODES_MIN[self.mode]
+        count = self.spec.target_options.get("metadata_nodes", default)
         return list(range(layout.FIRST_METADATA_NODE, layout.FIRST_METADATA_NODE + count))
 
     def patched_nodes(self) -> list[int]:
@@ -245,7 +245,7 @@ class KafkaBroker(Target):
         if self.mode == ZOOKEEPER:
             return
         try:
-            kafka_metadata.complete(self.trace_files(run)[0], [self.data(run, n) for n in self.servers()])
+            kafka_metadata.complete(self.trace_files(run)[0], [self.data(run, n) for n in self.servers()], self.began_ns)
         except (Malformed, OSError, ValueError) as error:
             self._unread = str(error)
 
