@@ -301,11 +301,12 @@ def app_tally(verdict: dict) -> list[str]:
 def app_tiles(verdict: dict, acted: int, planned: int) -> list[tuple[str, str, str]]:
     app, (lost, doubled, reordered) = verdict["counts"]["app"], app_tally(verdict)
     recovery = "–" if app["recovery_s"] is None else f"{number(app['recovery_s'])} s"
+    faults = number(app["faults"]) if app.get("copies", 1) > 1 else f"{acted} / {planned}"
     return [(number(app["inputs"]), "inputs", f"{number(app['commits'])} offsets committed"),
             (number(app["outputs"]), "outputs", f"{number(app['outputs_aborted'])} more in aborted transactions"),
             (f"{lost} / {doubled}", "inputs lost / duplicated", f"out of order: {reordered}"),
             (recovery, "to catch up after the faults", plural(app["ends"], "unexpected exit")),
-            (f"{acted} / {planned}", "faults took effect", f"{number(app['faults_at_work'])} while it was processing records")]
+            (faults, "faults took effect", f"{number(app['faults_at_work'])} while it was processing records")]
 
 
 def tiles(run: Run) -> list[tuple[str, str, str]]:

@@ -41,6 +41,11 @@ def test_steps_are_the_default_where_they_apply(arguments, plan, repeats):
     assert (spec.plan_name, bool(spec.app["steps"]), spec.repeats_app_steps) == (plan, plan == "app-steps", repeats)
 
 
+@pytest.mark.parametrize(("arguments", "durability"), [("", "page-cache"), ("--durability fsync", "fsync"), ("--plan app", "fsync")])
+def test_brokers_do_not_sync_for_steps_unless_that_is_requested(arguments, durability):
+    assert options.resolve(run.parser().parse_args(["--app", "a", *arguments.split()])).durability == durability
+
+
 REQUEST = "{command: a}\nsteps: [{do: app.request, on: app, hold: 1s, params: {%s}}]"
 
 
@@ -80,11 +85,11 @@ def test_a_requested_step_that_was_missed_and_an_early_end_rule_out_a_pass():
     [
         ("outage", step_runner.NO_TIME, True),
         ("billing:Produce:unavailable", step_runner.NO_TIME, True),
-        ("scale-out", step_runner.NO_TIME, False),
+        ("scale-out", step_runner.NO_TIME, True),
         ("leader-failover", "no other broker can take over", False),
     ],
 )
-def test_the_default_time_may_not_leave_out_a_step_that_always_runs(name, reason, is_doubt):
+def test_the_default_time_may_not_leave_out_any_step(name, reason, is_doubt):
     assert bool(step_runner.doubts_of([StepRun("kill", "", "", 1, 2), StepRun(name, "", reason)], ["all"], False)) == is_doubt
 
 
@@ -424,13 +429,16 @@ def test_a_shard_must_run_all_of_its_own_steps_and_no_others():
     ("arguments", "message"),
     [
         ("--shard 1/2", "this trial has none"),
-        ("--app true --plan app --jobs 2", "this trial has none"),
+        ("--app true --plan app --shard 1/2", "this trial has none"),
         ("--app true --shard 3/2", "write I/N"),
-        ("--app true --shard 1/9 --jobs 2", "give 18 trials"),
-        ("--app true --app-steps 1/2 --jobs 2", "already name a shard"),
+        ("--app true --shard 1/17", "at most 16 shards"),
+        ("--app true --app-steps 1/2 --shard 1/2", "already name a shard"),
         ("--app true --app-steps 1/2,2/2", "write one shard"),
         ("--app true --app-steps 0/2", "write one shard"),
-        ("--app true --app-sink file:/var/dump --jobs 2", "would share a service"),
+        ("--app true --app-sink file:/var/dump --app-set copies=2", "that Ordeal does not start"),
+        ("--app true --app-set copies=2 --time 1m", "has a --time"),
+        ("--app true --app-set copies=2 --plan app", "has no steps"),
+        ("--app true --app-set copies=17", "must be 1 to 16"),
     ],
 )
 def test_steps_that_cannot_be_divided_are_rejected_before_anything_runs(tmp_path, arguments, message):

@@ -8,7 +8,7 @@ import pytest
 from app_recording import Recording
 from test_app_checks import correct, outputs_first, txn
 
-from ordeal.app.checking.assessment import combine
+from ordeal.app.checking.assessment import Recorded, combine
 from ordeal.app.recorded import stored
 from ordeal.errors import OrdealError
 from ordeal.trial import verdict as trial_verdict
@@ -29,7 +29,7 @@ def cluster_results(verdict="pass", faults=(), properties=()):
 
 
 def combined(directory, cluster="pass", **more):
-    return combine(directory, stored.read(directory), "exactly-once", *cluster_results(cluster, **more))[0]
+    return combine(directory, Recorded(stored.read(directory), *cluster_results(cluster, **more)), {}, "exactly-once")[0]
 
 
 @pytest.mark.parametrize(

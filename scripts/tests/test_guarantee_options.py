@@ -9,7 +9,7 @@ import pytest
 from app_recording import Recording
 from test_app_verdicts import cluster_results, run_directory
 
-from ordeal.app.checking.assessment import combine
+from ordeal.app.checking.assessment import Recorded, combine
 from ordeal.app.recorded import stored
 from ordeal.campaign import findings
 from ordeal.errors import USAGE, OrdealError
@@ -93,7 +93,7 @@ def with_outputs(*numbers):
 )
 def test_no_report_shows_a_success_for_losses_that_were_not_accepted(tmp_path, outputs, recorded, requested, kind):
     run_directory(tmp_path, with_outputs(*outputs), promise=recorded, aborted=False)
-    found, _ = combine(tmp_path, stored.read(tmp_path), requested, *cluster_results())
+    found, _ = combine(tmp_path, Recorded(stored.read(tmp_path), *cluster_results()), {}, requested)
     assert found["verdict"] == ("fail" if kind == "fail" else "pass")
     (tmp_path / "verdict.json").write_text(json.dumps(found))
     (tmp_path / "trial.json").unlink()  # it is too incomplete for a report

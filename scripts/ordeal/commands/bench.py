@@ -20,6 +20,7 @@ TARGETS = {"broker": ("ordeal-broker", "ordeal-nemesis", "ordeal-load"), "versus
            "coordinator": ("ordeal-broker", "ordeal-nemesis", "ordeal-load"), "throwaway": ("ordeal-broker",),
            "faults": ("ordeal-broker", "ordeal-nemesis", "ordeal-load"), "moves": ("ordeal-broker", "ordeal-nemesis", "ordeal-load")}
 TARGETS["tls"] = TARGETS["test-faults"] = TARGETS["moves"]
+TARGETS["verdict"] = ("ordeal-broker", "ordeal-nemesis", "ordeal-workload", "ordeal-check")
 BESIDE_ANOTHER = ("versus", "moves", "tls")
 FULL_LOAD, SCALE = "full-load", "scale"  # the sections of `bench broker` that can run alone
 DATA_PATH = "data-path"
@@ -39,25 +40,25 @@ def parser() -> Parser:
                         "reassignments, or with TLS. This takes about 20 minutes.")
     targets.add_options(versus, without=targets.DEFAULT)
     versus.add_argument("--full", action="store_true", help="run every combination, with longer and more rounds (over an hour)")
-    versus.add_argument("--rounds", type=int, metavar="N", help="rounds per broker, also of `bench throwaway` (default 3, or 5 with --full); with `bench broker`, repetitions of the full-load section (default 1)")
+    versus.add_argument("--rounds", type=int, metavar="N", help="rounds per broker, also of `bench throwaway` and `bench verdict` (default 3, or 5 with --full); with `bench broker`, repetitions of the full-load section (default 1)")
     p.add_argument("--only", choices=(FULL_LOAD, SCALE, DATA_PATH), help="with `bench versus`, data-path: only throughput, CPU time and latency; with `bench broker`: only test whether leadership is stable under full load, or only measure "
                    "the cost of idle partitions and connections; the latter accepts --target")
     p.add_argument("--log", type=int, metavar="N", help="with `bench check`: check only a log of N operations (about 50 bytes of memory each)")
     p.add_argument("--versus", choices=judges.JUDGES, help="with `bench check`: also run this checker on the same histories")
-    p.add_argument("--preset", help="the CMake preset to measure (default release; dev for sim, test-faults and throwaway)")
+    p.add_argument("--preset", help="the CMake preset to measure (default release; dev for sim, test-faults, throwaway and verdict)")
     p.add_argument("--out", metavar="FILE", help="also write the results to this file, as JSON")
     p.add_argument("--json", action="store_true", help="print the results as JSON")
     return p
 
 
 def main(arguments, terminal) -> int:
-    arguments.preset = arguments.preset or ("dev" if arguments.what in ("sim", "test-faults", "throwaway") else "release")
+    arguments.preset = arguments.preset or ("dev" if arguments.what in ("sim", "test-faults", "throwaway", "verdict") else "release")
     _refuse(arguments)
     build.ensure(terminal, TARGETS[arguments.what], preset=arguments.preset)
     folder = paths.runs_dir() / f"bench-{time.strftime('%Y%m%dT%H%M%S')}"
     folder.mkdir(parents=True)
     began, preset = time.monotonic(), "prebuilt" if paths.prebuilt() else arguments.preset
-    figures = {"broker": _broker, "check": _check, "coordinator": _coordinator, "faults": _faults, "moves": _moves, "sim": _sim, "test-faults": _test_faults, "throwaway": _throwaway, "tls": _tls, "versus": _versus}[arguments.what](arguments, folder, terminal)
+    figures = {"broker": _broker, "check": _check, "coordinator": _coordinator, "faults": _faults, "moves": _moves, "sim": _sim, "test-faults": _test_faults, "throwaway": _throwaway, "tls": _tls, "verdict": _verdict, "versus": _versus}[arguments.what](arguments, folder, terminal)
     terminal.clear()
     document = {"schema": 1, "bench": arguments.what, "quick": arguments.quick, "preset": preset,
                 "machine": facts.machine(folder), "versions": facts.versions() | figures.pop("versions", {}), "command": f"{paths.COMMAND} " + shlex.join(sys.argv[1:]), "took_s": round(time.monotonic() - began, 1),
@@ -79,8 +80,8 @@ def main(arguments, terminal) -> int:
 
 
 def _refuse(arguments) -> None:
-    if arguments.what == "test-faults":
-        paths.need_checkout("bench test-faults")
+    if arguments.what in ("test-faults", "verdict"):
+        paths.need_checkout(f"bench {arguments.what}")
     if arguments.what == "throwaway":
         paths.need_checkout("bench throwaway")
         if arguments.preset != "dev":
@@ -96,13 +97,13 @@ def _refuse(arguments) -> None:
             raise usage("--only data-path is an option of `bench versus`, without --full or --quick")
     elif arguments.only and arguments.what != "broker":
         raise usage("--only is an option of `bench broker`")
-    if arguments.rounds is not None and arguments.what not in ("broker", "throwaway", *BESIDE_ANOTHER):
-        raise usage("--rounds is an option of `bench versus`, `bench moves`, `bench throwaway` and `bench broker`")
+    if arguments.rounds is not None and arguments.what not in ("broker", "throwaway", "verdict", *BESIDE_ANOTHER):
+        raise usage("--rounds is an option of `bench versus`, `bench moves`, `bench throwaway`, `bench verdict` and `bench broker`")
     if arguments.rounds is not None and arguments.rounds < 1:
         raise usage("--rounds must be at least 1")
-    if (arguments.what in ("moves", "tls") or arguments.only == SCALE) and arguments.full:
+    if (arguments.what in ("moves", "tls", "verdict") or arguments.only == SCALE) and arguments.full:
         raise usage("--full is an option of `bench versus`")
-    if arguments.what not in BESIDE_ANOTHER and not (arguments.only == SCALE and arguments.target):
+    if arguments.what not in BESIDE_ANOTHER and not ((arguments.only == SCALE or arguments.what == "verdict") and arguments.target):
         given = next((name for name in VERSUS_ONLY if getattr(arguments, name, None)), None)
         if given:
             raise usage(f"--{given.replace('_', '-')} is an option of `bench versus`" + (given != "full") * " and `bench moves`")
@@ -151,6 +152,15 @@ def _tls(arguments, folder, terminal) -> dict:
     figures = tls.measure(folder, arguments, terminal)
     terminal.clear()
     tls.show(terminal, figures)
+    return figures
+
+
+def _verdict(arguments, folder, terminal) -> dict:
+    from ordeal.bench import verdict_time
+
+    _name_programs(arguments.preset)
+    figures = verdict_time.measure(folder, arguments, terminal)
+    verdict_time.show(terminal, figures)
     return figures
 
 

@@ -3,7 +3,6 @@
 import json
 
 import apps
-import pytest
 from harness import ordeal, told
 
 # The first is in shard 1 of 2, and the second in shard 2.
@@ -23,19 +22,3 @@ def test_the_shards_of_a_matrix_merge_into_one_verdict(tmp_path):
         merged = ordeal(tmp_path, "merge", str(tmp_path / "artifacts"))
         expected = (2, "did not run, first 2/2") if index == 1 else (0, "reached 2 of 2 steps")
         assert merged.returncode == expected[0] and expected[1] in merged.stdout, told(merged)
-
-
-@pytest.mark.long
-def test_trials_side_by_side_find_a_mistake_and_one_of_them_can_be_replayed(tmp_path):
-    done, found = divided(tmp_path, apps.python("loop.py", "--commit-first"), "out", "--jobs", "2")
-    assert done.returncode == 1 and "offsets are committed before the output is written" in " ".join(done.stderr.split()), told(done)
-    assert found["reached_steps"] == sorted(STEPS)
-    assert (again := ordeal(tmp_path, "replay", found["run"])).returncode == 1, told(again)
-
-
-@pytest.mark.long
-def test_a_failure_is_not_trusted_if_the_trials_may_have_shared_a_file(tmp_path):
-    app = f"date >> {tmp_path / 'state'}; exec {apps.python('loop.py', '--commit-first')}"
-    done, _ = divided(tmp_path, app, "out", "--jobs", "2")
-    assert done.returncode == 2 and "may have disturbed each other through" in done.stderr, told(done)
-    assert ordeal(tmp_path, "merge", str(tmp_path / "out")).returncode == 2

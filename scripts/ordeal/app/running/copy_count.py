@@ -15,7 +15,7 @@ from ordeal.config.spec import Spec
 from ordeal.targets.disturbed.agent import network
 
 STEPS_MIN = 6  # per copy; fewer take less time than its warm-up and its drain
-STEP_LOAD = 0.5  # of the CPU load of the warm-up, which starts every process and has more inputs
+STEP_LOAD = 0.8  # of the CPU load of the warm-up, which starts every process and has more inputs
 MEMORY_SHARE = 0.5  # of the machine's
 
 
