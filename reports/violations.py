@@ -124,7 +124,11 @@ def next_steps(run: Run, violation: Row) -> list[NextStep]:
         steps.append(NextStep("Shrink it to a small scenario with the same violation:", run.command("shrink")))
     else:
         steps.append(NextStep("Replay the same faults. Timing varies, so it may take several attempts:", run.command("replay")))
-    patterns = [str(Path(violation.get("copy", ""), "app/instance-*/output.log"))] if is_of_application(violation) else ["nodes/*/broker.log", "nodes/*/trace.jsonl"]
+    patterns = (
+        [str(Path(violation.get("copy", ""), "app/instance-*/output.log"))]
+        if is_of_application(violation)
+        else ["nodes/*/broker.log", "nodes/*/trace.jsonl"]
+    )
     if pattern := next((pattern for pattern in patterns if any(run.folder.glob(pattern))), None):
         steps.append(NextStep(f"Read {pattern} in the run directory."))
     return steps

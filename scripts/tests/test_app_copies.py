@@ -112,6 +112,15 @@ def test_the_live_check_reports_only_a_lasting_violation_of_the_requested_guaran
     assert check.confirmed() == alarm
 
 
+@pytest.mark.parametrize(
+    ("arguments", "obstacle"),
+    [("", ""), ("--time 1m", "--time"), ("--target kafka", "--target kafka"), ("--app-sink file:/var/dump", "that Ordeal does not start")],
+)
+def test_some_trials_can_have_only_one_copy(arguments, obstacle):
+    found = copy_count.obstacle_in(options.resolve(run.parser().parse_args(["--app", "a", "--app-set", "copies=2", *arguments.split()])))
+    assert obstacle in found and bool(found) == bool(obstacle)
+
+
 def sign_of(tmp_path, statement, **declared):
     """Runs the statement in a grandchild of this process, as a shell would start it."""
     for name in ("cwd", "run/app/shared"):
@@ -122,7 +131,9 @@ def sign_of(tmp_path, statement, **declared):
     pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": subprocess.DEVNULL}
     with subprocess.Popen(argv, cwd=tmp_path / "cwd", **pipes) as shell:
         assert shell.stdout.readline()
-        return copy_count.sign_of_outside_state(App(folder=str(tmp_path / "cwd"), **declared), spec, tmp_path / "run", [shell.pid], since_ns)
+        return copy_count.sign_of_outside_state(
+            App(folder=str(tmp_path / "cwd"), **declared), spec, tmp_path / "run", [shell.pid], since_ns
+        )
 
 
 @pytest.mark.parametrize(

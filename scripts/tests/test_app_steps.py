@@ -435,9 +435,6 @@ def test_a_shard_must_run_all_of_its_own_steps_and_no_others():
         ("--app true --app-steps 1/2 --shard 1/2", "already name a shard"),
         ("--app true --app-steps 1/2,2/2", "write one shard"),
         ("--app true --app-steps 0/2", "write one shard"),
-        ("--app true --app-sink file:/var/dump --app-set copies=2", "that Ordeal does not start"),
-        ("--app true --app-set copies=2 --time 1m", "has a --time"),
-        ("--app true --app-set copies=2 --plan app", "has no steps"),
         ("--app true --app-set copies=17", "must be 1 to 16"),
     ],
 )

@@ -104,7 +104,7 @@ def main(recipes, description):
     p.add_argument("directory", type=Path)
     p.add_argument("names", nargs="*", default=list(recipes), metavar="NAME")
     p.add_argument("--trials", type=int, default=5)
-    p.add_argument("--jobs", type=int, default=2, help="concurrent trials")
+    p.add_argument("--jobs", type=int, default=1, help="concurrent trials")
     arguments = p.parse_args()
     arguments.directory.mkdir(parents=True, exist_ok=True)
     ledger = arguments.directory.resolve() / "ledger.jsonl"

@@ -97,7 +97,7 @@ def record(description, programs, page, tables):
     """The main function of a script. It runs the programs, and writes `tables(directory)` to the page."""
     parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("directory", type=lambda name: Path(name).resolve())
-    parser.add_argument("--jobs", type=int, default=1, help="concurrent trials; each needs about one core")
+    parser.add_argument("--jobs", type=int, default=1, help="concurrent trials; the copies of one fill two cores")
     arguments = parser.parse_args()
     with ThreadPoolExecutor(arguments.jobs) as pool:
         list(pool.map(lambda one: one.trial(arguments.directory), dict.fromkeys(programs)))

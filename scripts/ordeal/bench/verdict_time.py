@@ -28,7 +28,12 @@ def _cases(arguments: argparse.Namespace) -> dict[str, list[str]]:
     """Returns the options of each trial. With --target, only that broker is measured."""
     if arguments.target:
         given = [(name, getattr(arguments, name)) for name in ("target", "kafka_version", "kafka_home")]
-        return {f"default trial, {arguments.target}": [*(f"--{name.replace('_', '-')}={value}" for name, value in given if value), "--accept=known"]}
+        return {
+            f"default trial, {arguments.target}": [
+                *(f"--{name.replace('_', '-')}={value}" for name, value in given if value),
+                "--accept=known",
+            ]
+        }
 
     def app(file: str, options: str, promise: str) -> list[str]:
         return [f"--app={shlex.join([sys.executable, str(EXAMPLES / file)])} {options}", f"--promise={promise}"]
@@ -51,7 +56,9 @@ def _trial(run: Path, options: list[str]) -> Row:
     (scratch := run.with_suffix(".cwd")).mkdir()
     argv, output, alarm_ns = [*paths.python_running("ordeal"), "run", *options, f"--out={run}"], [], 0
     began_ns, cpu_before_s = time.monotonic_ns(), _cpu_s()
-    with subprocess.Popen(argv, cwd=scratch, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as process:
+    with subprocess.Popen(
+        argv, cwd=scratch, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True
+    ) as process:
         for line in process.stdout or ():
             output.append(line)
             if not alarm_ns and line.split()[:1] == ["alarm"]:
@@ -89,4 +96,6 @@ def show(terminal: Terminal, figures: Row) -> None:
         terminal.line(name)
         terminal.line(" " * 12 + "".join(f"{statistics.median(column):>12.1f}" for column in columns if column))
         for one in trials:
-            terminal.line(f"  {one['verdict']} in {one['total_s']:.1f} s, with {one['faults']} faults; reached {one['reached']} of {one['listed']}")
+            terminal.line(
+                f"  {one['verdict']} in {one['total_s']:.1f} s, with {one['faults']} faults; reached {one['reached']} of {one['listed']}"
+            )

@@ -53,7 +53,12 @@ def read(name: str, testbed: str | None) -> StoredCase:
 
 def _locate(name: str) -> tuple[Path, str]:
     """Returns the trial, and the name of the finding if the directory is that of one."""
-    if not (file := Path(name, drafts.INDEX)).is_file():
-        return runs.find(name), ""
-    finding = documents.document(file, name=str, report=str)
-    return runs.find(str((file.parent / finding["report"]).parent)), finding["name"]
+    if (file := Path(name, drafts.INDEX)).is_file():
+        finding = documents.document(file, name=str, report=str)
+        return runs.find(str((file.parent / finding["report"]).parent)), finding["name"]
+    directory = Path(name).resolve()
+    if directory.parent.name == "findings" and (file := directory.parents[1] / "hunt.json").is_file():  # a hunt of version 0.3
+        for row in documents.document(file, findings=list)["findings"]:
+            if isinstance(row, dict) and row.get("name") == directory.name:
+                return runs.find(str(file.with_name(Path(str(row.get("run"))).name))), directory.name
+    return runs.find(name), ""

@@ -41,7 +41,14 @@ SETTINGS = {
 }
 DEFAULTS = {name: setting.default for name, setting in SETTINGS.items()}
 # Next to a user's application, a light workload shows whether the cluster upholds its own guarantees.
-WORKLOAD_WITH_APP = {"name": "log", "rate": 30, "producers": 1, "consumers": 1, "clients": 1, "linger_ms": 0}  # librdkafka spins as it lingers
+WORKLOAD_WITH_APP = {
+    "name": "log",
+    "rate": 30,
+    "producers": 1,
+    "consumers": 1,
+    "clients": 1,
+    "linger_ms": 0,
+}  # librdkafka spins as it lingers
 
 
 def plan_keys(section: str) -> dict[str, str]:

@@ -35,13 +35,17 @@ class Copies:
         first, spec = self._first, self._spec
         if not first.steps or first.board.copy != FIRST or (total := self._count()) == 1:
             return
-        first.terminal.phase("copies", f"{total} copies of the application share {count(len(first.board.steps), 'step')}, each with its own cluster")
+        first.terminal.phase(
+            "copies", f"{total} copies of the application share {count(len(first.board.steps), 'step')}, each with its own cluster"
+        )
         (self._run / stored.COPIES).mkdir()
         inferred, self._started_ms = Inferred.of(first), time.time_ns() // 10**6
         for copy in range(FIRST + 1, total + 1):
             directory = self._run / stored.directory_of(copy)
             with directory.with_suffix(".log").open("wb") as log:  # in a session of its own, only this process stops it
-                process = subprocess.Popen(paths.python_running(MODULE), stdin=subprocess.PIPE, stdout=log, stderr=log, start_new_session=True)
+                process = subprocess.Popen(
+                    paths.python_running(MODULE), stdin=subprocess.PIPE, stdout=log, stderr=log, start_new_session=True
+                )
             self._processes[copy] = process
             assert process.stdin
             pickle.dump((replace(spec, out=str(directory), seed=spec.seed + copy), inferred, copy), process.stdin)
@@ -50,13 +54,14 @@ class Copies:
     def _count(self) -> int:
         """A user who sets the number vouches that the copies share no files."""
         first, spec, step_count = self._first, self._spec, len(self._first.board.steps)
-        if first.app.copies:
-            return max(1, min(first.app.copies, step_count))
-        if spec.repeats_app_steps or (possible := self._load.copies_for(first.monitor.nemesis.pid, step_count, first.pace.slowdown)) == 1:
+        possible = min(first.app.copies, step_count) or self._load.copies_for(first.monitor.nemesis.pid, step_count, first.pace.slowdown)
+        if possible == 1 or (spec.repeats_app_steps and not first.app.copies):
             return 1
         if obstacle := copy_count.obstacle_in(spec):
             reason = obstacle
-        elif sign := copy_count.sign_of_outside_state(first.app, spec, self._run, first.pids.values(), self._began_unix_ns):
+        elif not first.app.copies and (
+            sign := copy_count.sign_of_outside_state(first.app, spec, self._run, first.pids.values(), self._began_unix_ns)
+        ):
             reason = f"{sign}; if copies would share no state, add --app-set copies={possible}"
         else:
             return possible

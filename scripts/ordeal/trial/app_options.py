@@ -4,7 +4,7 @@ import argparse
 
 from ordeal import targets
 from ordeal.app.declared import steps
-from ordeal.app.running import copy_count, wire
+from ordeal.app.running import wire
 from ordeal.config import plans, scenarios
 from ordeal.config.addresses import LOOPBACK
 from ordeal.config.spec import Spec
@@ -16,12 +16,6 @@ DEFAULT_FOR = (targets.DEFAULT, "kafka")
 
 
 def apply(spec: Spec, arguments: argparse.Namespace, plan: plans.Plan) -> None:
-    _choose_steps(spec, arguments, plan)
-    if spec.app and spec.app["copies"] > 1 and (obstacle := copy_count.obstacle_in(spec)):
-        raise usage(f"app.copies: the application cannot run in several copies, because {obstacle}", steps.HELP)
-
-
-def _choose_steps(spec: Spec, arguments: argparse.Namespace, plan: plans.Plan) -> None:
     if steps.REQUEST in spec.all_faults:
         _check_requests(spec, plan)
     if not spec.app:

@@ -134,8 +134,8 @@ class Trial:
         except Refused as refused:
             raise OrdealError(f"the nemesis rejected a command: {refused}", "./ordeal doctor") from refused
         finally:
-            parts = (self._copies, self._live_check, self._situations, self.monitor, self.app, *self.target.injectors, self.target)
-            parts += (self._reservations,)
+            running = (self._copies, self._live_check, self._situations, self.monitor, self.app)
+            parts = (*running, *self.target.injectors, self.target, self._reservations)
             with contextlib.ExitStack() as closing:  # one part's failure must not leave the cluster unrestored
                 for part in filter(None, reversed(parts)):
                     closing.callback(part.close)

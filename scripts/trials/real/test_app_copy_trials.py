@@ -4,7 +4,6 @@ import contextlib
 import json
 import os
 import signal
-
 import subprocess
 import time
 from pathlib import Path
@@ -20,7 +19,8 @@ STEPS = "Produce:kill-before,Produce:too-large"
 WAITS_FOR_COPY = """
 case "$ORDEAL_STATE_DIR" in
   */copies/*) exec {in_copy};;
-  *) while grep -qs claim "$ORDEAL_SHARED_DIR/../steps.jsonl" && ! grep -q '"copy": 2' "$ORDEAL_SHARED_DIR/../steps.jsonl"; do sleep 0.2; done
+  *) board="$ORDEAL_SHARED_DIR/../steps.jsonl"
+     while grep -qs claim "$board" && ! grep -q '"copy": 2' "$board"; do sleep 0.2; done
      exec {first};;
 esac"""
 
@@ -45,7 +45,7 @@ def test_a_mistake_that_only_another_copy_meets_fails_the_trial_and_is_found_aga
 def test_copies_that_share_a_hidden_store_are_not_blamed(tmp_path):
     """Alone, this application loses nothing. Its store is neither open nor named in the command."""
     (seen := tmp_path / "seen").mkdir()
-    skips = ("    for message in batch:", f"    batch[:] = [one for one in batch if not seen(one)]\n    for message in batch:")
+    skips = ("    for message in batch:", "    batch[:] = [one for one in batch if not seen(one)]\n    for message in batch:")
     store = f"""def seen(one):
     file, own = f"{seen}/{{one.partition()}}-{{one.offset()}}", os.environ["ORDEAL_SHARED_DIR"]
     if not os.path.lexists(file):
@@ -74,7 +74,9 @@ def test_a_copy_that_fails_after_it_has_taken_a_step_rules_out_a_pass(tmp_path):
 
 @pytest.mark.long
 def test_no_copy_outlives_a_trial_that_is_killed(tmp_path):
-    with subprocess.Popen(command(*arguments(apps.python("loop.py"), apps.python("loop.py"), "outage,pause")), env=environment(tmp_path)) as run:
+    with subprocess.Popen(
+        command(*arguments(apps.python("loop.py"), apps.python("loop.py"), "outage,pause")), env=environment(tmp_path)
+    ) as run:
         copy = copy_of(run)
         run.kill()
     while Path(f"/proc/{copy}/cwd").exists():

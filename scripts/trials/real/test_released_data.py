@@ -78,6 +78,12 @@ def test_the_finding_of_a_hunt_is_shown_again_and_can_be_repeated(hunt, tmp_path
     assert (case.finding, case.properties, case.options[:2]) == (finding["name"], ["corrupt-value"], ["--mutate", "disk.skip_crc"])
 
 
+def test_the_finding_of_a_hunt_can_be_the_case_of_a_comparison(hunt, tmp_path, monkeypatch):
+    monkeypatch.setenv("ORDEAL_RUNS", str(tmp_path))
+    (directory,) = (hunt / "findings").iterdir()
+    assert stored_case.read(str(directory), None).finding == directory.name
+
+
 def test_an_unfinished_hunt_is_not_continued_by_other_programs_and_stays_intact(hunt, tmp_path):
     before = {file: file.read_bytes() for file in hunt.rglob("*") if file.is_file()}
     done = ordeal(tmp_path, "hunt", "--mutate", "disk.skip_crc", "--trials", "1", "--out", str(hunt))

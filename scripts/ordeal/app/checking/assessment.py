@@ -55,7 +55,9 @@ class Assessment:
         doubts = [_of_copy(one, doubt) for one in copies for doubt in (*one.evidence.cluster_doubts, *one.evidence.doubts)]
         doubts += [doubt for result in needed for doubt in result.doubts]
         for one in copies:
-            doubts += [_of_copy(one, doubt) for doubt in coverage.doubts_of_matching(one.evidence) + coverage.doubts_of_values(one.evidence)]
+            doubts += [
+                _of_copy(one, doubt) for doubt in coverage.doubts_of_matching(one.evidence) + coverage.doubts_of_values(one.evidence)
+            ]
         self.doubts = list(dict.fromkeys(doubts + self.untested))
         self.inconclusive = bool(self.doubts) or not self.promise
 

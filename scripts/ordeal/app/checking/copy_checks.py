@@ -46,7 +46,7 @@ class Result:
 class Episode(NamedTuple):
     """Findings that are close together."""
 
-    rank: tuple[int, bool]  # an episode helps more if its cause is known, or if one step repeats it
+    rank: tuple[tuple[bool, bool], bool]  # an episode helps more if its cause is known, or if one step repeats it
     row: Callable[[bool], Row]  # its argument says whether the property is violated
 
 
@@ -129,11 +129,12 @@ class CheckedCopy:
         is_confirmed = with_faults and self.steps.is_confirmed(episode.of, step)
         is_fact = is_confirmed or not isinstance(explanation.cause, Suspected)
         cause = [f"Cause: {explanation.cause}."] if explanation.cause and is_fact else []
+        start = self.disruptions.moment(self.evidence.monotonic_ns(episode.findings[0].from_ms))
         where = [f"This happened in another copy of the application, whose files are in {self.name}."] if self.name else []
         return {
             "property": episode.of.name,
             "status": "violated" if violated else "allowed",
-            "title": f"{episode.description}, starting at {self.disruptions.moment(self.evidence.monotonic_ns(episode.findings[0].from_ms))}",
+            "title": f"{episode.description}, starting at {start}",
             "story": [explanation.what[:1].upper() + explanation.what[1:], *around, *cause, *explanation.notes, *where, *again],
             "step": step.name if step else None,
             "confirmed": is_confirmed,

@@ -22,8 +22,6 @@ MEMORY_SHARE = 0.5  # of the machine's
 def obstacle_in(spec: Spec) -> str:
     """Returns why the trial can have only one copy, or an empty string."""
     app = App.of(spec.app)
-    if not app.steps:
-        return "the trial has no steps"
     if spec.repeats_app_steps:
         return "the trial has a --time"
     if spec.target != targets.DEFAULT:
@@ -57,7 +55,9 @@ def _other_peer(pid: int, opened: set[str], trial: Addresses) -> str:
         own_ports = {one.port for one in own}
         for one in own:
             is_accepted = any(other.state == network.LISTEN and other.port == one.port for other in own)
-            if one.state == network.ESTABLISHED and not (is_accepted or one.peer_port in own_ports or one.peer.startswith(f"{trial.subnet}.")):
+            if one.state == network.ESTABLISHED and not (
+                is_accepted or one.peer_port in own_ports or one.peer.startswith(f"{trial.subnet}.")
+            ):
                 return f"{one.peer}:{one.peer_port}"
     return ""
 
@@ -74,5 +74,4 @@ class Load:
         cpu_s = time.process_time() - self._own_cpu_s + sum(one.cpu_s for one in processes)
         memory = sum(one.memory for one in processes) + process_tree.below([os.getpid()])[0].memory
         by_cpu = capacity.cpus() / slowdown / (STEP_LOAD * cpu_s / (time.monotonic() - self._began))
-        print("LOAD", cpu_s, time.monotonic() - self._began, by_cpu, memory >> 20, slowdown)
         return max(1, min(round(by_cpu), int(MEMORY_SHARE * capacity.memory() / memory), step_count // STEPS_MIN, steps.COPIES_MAX))

@@ -12,7 +12,14 @@ from ordeal.app.running.collector import Collector
 from ordeal.app.running.instances import SinkFailed
 from ordeal.terminal import count
 
-CHECKED = (properties.LOST, properties.DUPLICATED, properties.STATE_LOW, properties.STATE_HIGH, properties.WITHOUT_COMMIT, properties.OF_ABORTED)
+CHECKED = (
+    properties.LOST,
+    properties.DUPLICATED,
+    properties.STATE_LOW,
+    properties.STATE_HIGH,
+    properties.WITHOUT_COMMIT,
+    properties.OF_ABORTED,
+)
 LAG_S = 1  # the partitions are read independently, so an anomaly counts only if it is still there after this time
 PAUSE_FACTOR = 50  # of the time that an examination takes, which grows with the logs
 

@@ -22,7 +22,7 @@ def suspected_step(spec: Spec, verdict: Row) -> str:
 
 
 def spec_for(spec: Spec, run: Path, step: str) -> Spec:
-    return replace(spec, app=spec.app | {"steps": [step], "copies": 1}, out=str(run / DIRECTORY))
+    return replace(spec, app=spec.app | {"steps": [step]}, out=str(run / DIRECTORY))
 
 
 def result(step: str, verdict: Row) -> Repetition:

@@ -84,7 +84,10 @@ class StepRunner:
         for pattern in (patterns := steps.included(self._app.steps)):
             if not any(steps.matches(step.name, pattern) for step in possible):
                 raise usage(f"the application has no step {pattern}, because it made no such request during the warm-up", steps.HELP)
-        selected, shard = [step for step in possible if any(steps.matches(step.name, one) for one in patterns)], steps.shard_in(self._app.steps)
+        selected, shard = (
+            [step for step in possible if any(steps.matches(step.name, one) for one in patterns)],
+            steps.shard_in(self._app.steps),
+        )
         self._left_out = {step: OF_OTHER_SHARD for step in selected if shard and not steps.is_in_shard(step, *shard)}
         self._left_out |= {step: LEFT_OUT for step in selected if steps.is_left_out(step.name, self._app.steps)}
         return [step for step in selected if step not in self._left_out]
