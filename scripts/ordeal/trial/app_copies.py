@@ -35,38 +35,39 @@ class Copies:
         first, spec = self._first, self._spec
         if not first.steps or first.board.copy != FIRST or (total := self._count()) == 1:
             return
-        first.terminal.phase(
-            "copies", f"{total} copies of the application share {count(len(first.board.steps), 'step')}, each with its own cluster"
-        )
+        steps = count(len(first.board.steps), "step")
+        first.terminal.phase("copies", f"{total} copies of the application share {steps}, each with its own cluster")
         (self._run / stored.COPIES).mkdir()
         inferred, self._started_ms = Inferred.of(first), time.time_ns() // 10**6
         for copy in range(FIRST + 1, total + 1):
-            directory = self._run / stored.directory_of(copy)
-            with directory.with_suffix(".log").open("wb") as log:  # in a session of its own, only this process stops it
-                process = subprocess.Popen(
-                    paths.python_running(MODULE), stdin=subprocess.PIPE, stdout=log, stderr=log, start_new_session=True
-                )
+            directory, argv = self._run / stored.directory_of(copy), paths.python_running(MODULE)
+            with directory.with_suffix(".log").open("wb") as log:  # Ctrl-C does not reach a new session, so close() stops it
+                process = subprocess.Popen(argv, stdin=subprocess.PIPE, stdout=log, stderr=log, start_new_session=True)
             self._processes[copy] = process
             assert process.stdin
             pickle.dump((replace(spec, out=str(directory), seed=spec.seed + copy), inferred, copy), process.stdin)
             process.stdin.flush()
 
     def _count(self) -> int:
-        """A user who sets the number vouches that the copies share no files."""
-        first, spec, step_count = self._first, self._spec, len(self._first.board.steps)
-        possible = min(first.app.copies, step_count) or self._load.copies_for(first.monitor.nemesis.pid, step_count, first.pace.slowdown)
-        if possible == 1 or (spec.repeats_app_steps and not first.app.copies):
+        first, step_count = self._first, len(self._first.board.steps)
+        if self._spec.repeats_app_steps and not first.app.copies:
             return 1
+        wanted = min(first.app.copies, step_count) or self._load.copies_for(first.monitor.nemesis.pid, step_count, first.pace.slowdown)
+        if wanted > 1 and (obstacle := self._obstacle(wanted)):
+            first.terminal.phase("copies", f"the steps run one after another, because {obstacle}")
+            return 1
+        return wanted
+
+    def _obstacle(self, wanted: int) -> str:
+        first, spec = self._first, self._spec
         if obstacle := copy_count.obstacle_in(spec):
-            reason = obstacle
-        elif not first.app.copies and (
-            sign := copy_count.sign_of_outside_state(first.app, spec, self._run, first.pids.values(), self._began_unix_ns)
-        ):
-            reason = f"{sign}; if copies would share no state, add --app-set copies={possible}"
-        else:
-            return possible
-        first.terminal.phase("copies", f"the steps run one after another, because {reason}")
-        return 1
+            return obstacle
+        if first.fixed_ports:
+            return f"{first.fixed_ports[0]} has a fixed port, and the trial has no network of its own"
+        if first.app.copies:  # the user vouches that they share no state
+            return ""
+        sign = copy_count.sign_of_outside_state(first.app, spec, self._run, first.pids.values(), self._began_unix_ns)
+        return sign and f"{sign}; if copies would share no state, add --app-set copies={wanted}"
 
     def finish(self) -> None:
         """Even a copy without a step must end its warm-up, which may show that it has disturbed the others."""
@@ -86,9 +87,16 @@ class Copies:
                 evidence.copies.append(copy)
             else:
                 shutil.rmtree(self._run / stored.directory_of(copy))
-        if sign := next(iter(board.signs_of_sharing), "") or self._changed_file():
+        if sign := self._common_failure() or self._changed_file():
             evidence.sharing = Sharing(sign, self._started_ms)
         first.store([run for copy, run in board.runs if copy in evidence.copies])
+
+    def _common_failure(self) -> str:
+        """State of the first copy would affect every other one. A failure of only some is a matter of timing."""
+        board = self._first.board
+        if not board.failed_warmups or any(one.returncode == 0 for one in self._processes.values()):
+            return ""
+        return f"no other copy got through its warm-up: {board.errors[board.failed_warmups[0]]}"
 
     def _changed_file(self) -> str:
         app = self._first.app

@@ -33,9 +33,8 @@ def main() -> int:
         pass
     except OrdealError as error:
         print(error.message, error.detail, sep="\n")
-        # The first copy had no such error, and an application that has not been started has disturbed nothing.
-        is_sign_of_sharing = isinstance(phases, CopyPhases) and bool(phases.processes.started) and not phases.is_warm
-        Board(inferred.board, copy).report_error(error.message, is_sign_of_sharing)
+        in_warmup = isinstance(phases, CopyPhases) and bool(phases.processes.started) and not phases.is_warm
+        Board(inferred.board, copy).report_error(error.message, in_warmup)
         return HARNESS
     return 0
 

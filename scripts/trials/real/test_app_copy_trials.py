@@ -55,7 +55,7 @@ batch: list[Message] = []"""
     app = apps.changed(tmp_path, "loop.py", skips, ("batch: list[Message] = []", store))
     done = ordeal(tmp_path / "runs", *arguments(app, app), timeout_s=600)
     sharing = json.loads((tmp_path / "runs/latest/app/evidence.json").read_text())["sharing"]
-    assert done.returncode in (0, 2) and "which the first copy had processed" in sharing[0], told(done)
+    assert done.returncode in (0, 2) and "although the first copy had processed them" in sharing[0], told(done)
     assert all(row["reached"] and "copy" not in row for row in verdict(tmp_path / "runs")["app_steps"])
 
 

@@ -71,8 +71,9 @@ class AppPhases:
         if self.app.oracle and not target.controlled:
             raise usage("--app-oracle baseline needs a second, empty cluster", "use a target whose brokers Ordeal starts, such as kafka")
         self._shares_network, self._untested = target.network == LOOPBACK, list[str]()
+        self.fixed_ports: list[str] = []  # the settings with a port that no other trial on this machine can use
         if self._shares_network:
-            shared_network.fit(self.app, self.spec.addresses)
+            self.fixed_ports = shared_network.fit(self.app, self.spec.addresses)
             self._untested = [UNPROXIED.format(name) for name in self.app.services if name not in self.app.service_commands]
         placement = (self.app, self.directory, target.bootstrap())
         for_image = (terminal, target.host_names(), target.app_options())
@@ -86,7 +87,7 @@ class AppPhases:
         self._feeder: Feeder | None = None
         self.processes = AppProcesses(self.instances, monitor)
         self._offsets = HiddenOffsets(self.app, target.bootstrap(), lambda: secured(self.processes.dialer().dial, target.credentials))
-        self.pids: dict[int, int] = {}  # of the instances' first processes
+        self.pids: dict[str, int] = {}  # of the first process of each instance and service, by host
         self.warm_rate = 0  # inputs per second at the end of the warm-up
         self._topics_ready = False
         self._last_line = ""
@@ -172,8 +173,8 @@ class AppPhases:
         self._liveness.event(event)
         if self._calm:
             self._calm.event(event)
-        if kind == "app.start":
-            self.pids[instance_on(name)] = event["pid"]
+        if kind in ("app.start", "service.start"):
+            self.pids[name] = event["pid"]
         if kind == "service.failed":
             raise OrdealError(f"the service {services.started(self.app)[name]} could not be restarted: {event['why']}")
         if kind == "app.failed":
@@ -228,7 +229,7 @@ class AppPhases:
             if progress != before:
                 timeout.leave_at_least(self.app.start_s / 3)  # a slow start must leave time to observe it
             last = timeout.has_expired()
-            connections.observe(self.pids.values())
+            connections.observe(pid for host, pid in self.pids.items() if instance_on(host))
             try:
                 self._offsets.poll(self.logs)
                 records = self.collector.records(self.logs)

@@ -33,11 +33,11 @@ def obstacle_in(spec: Spec) -> str:
     return ""
 
 
-def sign_of_outside_state(app: App, spec: Spec, run: Path, instances: Iterable[int], since_unix_ns: int) -> str:
-    """Call it at the end of the warm-up, with the process ids of the instances."""
+def sign_of_outside_state(app: App, spec: Spec, run: Path, pids: Iterable[int], since_unix_ns: int) -> str:
+    """Call it at the end of the warm-up, with the process ids of the instances and the services."""
     if app.resume == "checkpoints" and not (app.is_fed or app.service_commands or outside_state.has_own_files(run)):
         return "the application commits no offsets, and has no files in its state directory"
-    for pid in (one.pid for one in process_tree.below(instances)):
+    for pid in (one.pid for one in process_tree.below(pids)):
         opened = set(process_tree.opened_for_writing(pid))
         if file := next((name for name in sorted(opened) if outside_state.may_be_state(name, run)), ""):
             return f"the application writes to {paths.shown(Path(file))}"

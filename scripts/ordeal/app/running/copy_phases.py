@@ -1,5 +1,6 @@
 """Runs one more copy of an application, with what the warm-up of the first copy has shown."""
 
+import math
 from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any
@@ -14,9 +15,8 @@ from ordeal.app.running.collector import Collector
 from ordeal.app.running.step_board import Board
 from ordeal.app.running.warmup import Warmup
 from ordeal.errors import OrdealError
-from ordeal.terminal import count
 
-FIRST_INPUTS = 200  # a rebalance may lose some of them, but state of the first copy makes the application skip them all
+FIRST_INPUTS = 100  # a mistake may lose some of them, but state of the first copy makes the application skip them all
 
 
 @dataclass(frozen=True)
@@ -34,9 +34,8 @@ class Inferred:
 
     @classmethod
     def of(cls, first: AppPhases) -> "Inferred":
-        outputs = sum(map(len, first.collector.records(first.logs)))
         inferred = first.collector.interpolated, first.warmup.filtered, first.warmup.repeating
-        return cls(App.of(asdict(first.app)), first.warm_rate, outputs, *inferred, first.board.steps, first.board.file)
+        return cls(App.of(asdict(first.app)), first.warm_rate, first.warmup.outputs, *inferred, first.board.steps, first.board.file)
 
 
 class NoStepLeft(Exception):
@@ -49,11 +48,19 @@ class _LaterWarmup(Warmup):
     def __init__(self, collector: Collector, first: Inferred):
         super().__init__(collector)
         self.filtered, self.repeating = first.filtered, first.repeating
-        self._outputs = min(first.outputs, (inputs.AMOUNTS + FIRST_INPUTS) * len(collector.app.outputs))
+        self._needed = min(first.outputs, (inputs.AMOUNTS + 2 * FIRST_INPUTS) * len(collector.app.outputs))
 
     def poll(self, logs: Logs, now_ms: int, last: bool, records: list[list[Record]] | None = None) -> bool:
         records = records or self.collector.records(logs)
-        return (last or sum(map(len, records)) >= self._outputs) and super().poll(logs, now_ms, last, records)
+        if not ((last or sum(map(len, records)) >= self._needed) and super().poll(logs, now_ms, last, records)):
+            return False
+        evidence = self.collector.collect(logs, records)
+        first_done = next(
+            (one.id for one in evidence.visible_inputs if any(evidence.count(one, to) for to in range(len(records)))), math.inf
+        )
+        if (skipped := len({one.id for one, _, _ in checks.missing_outputs(evidence) if one.id < first_done})) >= FIRST_INPUTS:
+            raise OrdealError(f"it consumed {skipped:,} inputs before its first output, although the first copy had processed them")
+        return True
 
 
 class CopyPhases(AppPhases):
@@ -71,11 +78,6 @@ class CopyPhases(AppPhases):
 
     def begin(self) -> None:
         super().begin()
-        evidence = self.collector.collect(self.logs, self.collector.records(self.logs))
-        consumed = [one.id for one in evidence.visible_inputs if evidence.passed(one) and not evidence.before_first_commit(one)]
-        first = set(consumed[:FIRST_INPUTS])
-        if 2 * len(skipped := first & {one.id for one, _, _ in checks.missing_outputs(evidence)}) > len(first):
-            raise OrdealError(f"it skipped {len(skipped)} of its first {count(len(first), 'input')}, which the first copy had processed")
         self.is_warm = True
 
     def end(self, unhealthy: str) -> None:

@@ -21,7 +21,7 @@ CHECKED = (
     properties.OF_ABORTED,
 )
 LAG_S = 1  # the partitions are read independently, so an anomaly counts only if it is still there after this time
-PAUSE_FACTOR = 50  # of the time that an examination takes, which grows with the logs
+PAUSE_FACTOR = 30  # of the CPU time that an examination takes, which grows with the logs
 
 
 class LiveCheck:
@@ -32,16 +32,20 @@ class LiveCheck:
         self._suspected: dict[Property, set[int]] = {}
         self._step, self._due = "", 0.0
 
+    @property
+    def is_suspicious(self) -> bool:
+        return bool(self._suspected)
+
     def examine(self, step: str) -> None:
         """Call it when the application has recovered from the step."""
-        if self._suspected or not self._required or (began := time.monotonic()) < self._due:
+        if self._suspected or not self._required or time.monotonic() < self._due:
             return
+        began_cpu_s, self._step = time.thread_time(), step
         self._suspected, may_lag = self._anomalies()
-        self._step, now = step, time.monotonic()
         if self._suspected:
-            self._due = now + (self._app.settle_s if may_lag else LAG_S)
+            self._due = time.monotonic() + (self._app.settle_s if may_lag else LAG_S)
         else:
-            self._due = now + PAUSE_FACTOR * (now - began)
+            self._due = time.monotonic() + PAUSE_FACTOR * (time.thread_time() - began_cpu_s)
 
     def confirmed(self) -> str:
         """Describes a suspected anomaly that has lasted, or returns an empty string."""

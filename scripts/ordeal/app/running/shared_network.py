@@ -35,8 +35,11 @@ def is_in_use(port: int) -> bool:
     return False
 
 
-def fit(app: App, addresses: Addresses) -> None:
-    """Rejects what cannot work without namespaces, and puts the services that Ordeal starts behind the proxy."""
+def fit(app: App, addresses: Addresses) -> list[str]:
+    """Rejects what cannot work without namespaces, and puts the services that Ordeal starts behind the proxy.
+
+    Returns the settings that have a port outside of the trial's own range.
+    """
     if app.image:
         raise usage("--app-image is not supported without network namespaces", HINT)
     for name, address in app.hosts.items():
@@ -57,6 +60,7 @@ def fit(app: App, addresses: Addresses) -> None:
     for what, port in fixed.items():
         if is_in_use(port):
             raise usage(f"{what}: port {port} is in use, and without network namespaces the trial would reach that program", HINT)
+    return [what for what, port in fixed.items() if port != addresses.sink_port]
 
 
 def _relocate(app: App, name: str, host: str, addresses: Addresses) -> None:

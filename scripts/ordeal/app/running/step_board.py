@@ -20,7 +20,7 @@ class Board:
         self.runs: list[tuple[int, StepRun]] = []
         self.alarm = ""  # the first sign of a violation in any copy
         self.errors: dict[int, str] = {}  # by copy
-        self.signs_of_sharing: list[str] = []
+        self.failed_warmups: list[int] = []  # the copies whose application ran, but did not get through the warm-up
         self._tail = tail.Tail(file)
 
     def claim(self, step: str) -> bool:
@@ -36,8 +36,8 @@ class Board:
     def raise_alarm(self, text: str) -> None:
         self._post(alarm=text)
 
-    def report_error(self, text: str, is_sign_of_sharing: bool) -> None:
-        self._post(error=text, sharing=is_sign_of_sharing)
+    def report_error(self, text: str, in_warmup: bool) -> None:
+        self._post(error=text, in_warmup=in_warmup)
 
     def _post(self, **fields: object) -> None:
         tail.append(self.file, {"copy": self.copy, **fields})
@@ -53,5 +53,5 @@ class Board:
                 self.alarm = self.alarm or row["alarm"]
             else:
                 self.errors[row["copy"]] = row["error"]
-                if row["sharing"]:
-                    self.signs_of_sharing.append(f"the warm-up of copy {row['copy']} failed: {row['error']}")
+                if row["in_warmup"]:
+                    self.failed_warmups.append(row["copy"])

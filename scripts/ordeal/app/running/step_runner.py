@@ -1,5 +1,6 @@
 """Takes an application through its steps. Each begins when every instance has recovered from the previous one."""
 
+import math
 import random
 import time
 from collections.abc import Collection
@@ -25,7 +26,7 @@ from ordeal.testbed.app_hosts import instance_on
 
 NOT_RECOVERED = "the application had not recovered from"
 LEFT_OUT, OF_OTHER_SHARD = "it was left out with --app-steps", "it belongs to another shard"
-ALARM = "the live check had raised an alarm (--fail-fast)"
+CUT_SHORT = "--fail-fast ended the steps"
 WARM_UP = "the rebalances of the warm-up"
 TRAFFIC_S = 3  # an interval in which dead letters are counted
 POLL_S, ACTIVE_NS = 0.1, 5 * 10**8
@@ -140,6 +141,8 @@ class StepRunner:
         self._board.report(self._runs[-1])
         if recovered and not self._board.alarm:
             self._live_check.examine(step.name)
+        if self._fails_fast:  # the next step could make the application read a lost input again, and none would follow
+            self._faults.wait(math.inf, lambda: not self._live_check.is_suspicious)
         return recovered
 
     def _claim(self) -> Step | None:
@@ -151,7 +154,7 @@ class StepRunner:
 
     @property
     def _why_ended(self) -> str:
-        return ALARM if self.is_cut_short else self._obstacle
+        return CUT_SHORT if self.is_cut_short else self._obstacle
 
     def _victim(self, step: Step) -> int:
         """Chooses among the instances that have just made the request, or have just processed records."""
@@ -250,6 +253,6 @@ class StepRunner:
             evidence.steps.append(StepRun(step.name, step.description, f"copy {copy} has no result" if copy else self._why_ended))
         evidence.steps += [StepRun(step.name, step.description, why) for step, why in self._left_out.items()]
         if self.is_cut_short:
-            evidence.doubts.append(f"the steps ended early, because {ALARM}")
+            evidence.doubts.append(f"{CUT_SHORT} at an alarm: {self._board.alarm}")
         else:
             evidence.doubts += doubts_of([*evidence.steps, *of_others], self._app.steps, self._repeats)

@@ -35,10 +35,12 @@ class Warmup:
         self.proposed = [text for one in self.app.inputs if (values := self.app.values_of(one)) for text in values.remarks(one.topic)]
         self.repeating: list[str] = []  # destinations whose inferred number of outputs may count duplicates
         self.filtered: set[str] = set()  # destinations in which an input had one output or none
+        self.outputs = 0  # at the latest poll
 
     def poll(self, logs: Logs, now_ms: int, last: bool, records: list[list[Record]] | None = None) -> bool:
         """Returns whether the faults can begin. On the `last` poll it raises an error instead of returning False."""
         records = records or self.collector.records(logs)
+        self.outputs = sum(map(len, records))
         visible = [[r for r in some if r.batch.outcome in VISIBLE and r.topic == to.topic] for to, some in zip(self.app.outputs, records)]
         for to, some in zip(self.app.outputs, visible):
             if len(some) >= (1 if last else SAMPLE_MIN):
