@@ -1,6 +1,6 @@
-"""The page of a comparison (report.html beside figures.json): what each aim came to, a chart of the factors, every row.
+"""The page of a comparison (report.html beside figures.json): a chart of the factors, and every row.
 
-Nothing is computed here but places in the chart: values, factors and whether an aim holds are in the document, in words too.
+Only positions in the chart are computed here. The document has the values and factors, also as text.
 """
 
 import json
@@ -21,15 +21,13 @@ def render(folder: Path, document: dict) -> Path:
     rows = figures["rows"]
     groups = [(title, [r for r in rows if r["kind"] == kind]) for kind, title in figures["kinds"]]
     groups = [(title, members) for title, members in groups if members]
-    held, asked = sum(r["holds"] is True for r in rows), sum(r["aim"] is not None for r in rows)
-    kind = "pass" if asked and held == asked else "unknown"
+    factors = [r["times"] for r in rows if r["times"]]
     return write(
-        Path(folder) / "report.html", "versus.html.j2", name=Path(folder).name, kind=kind, word="ALL GOALS MET" if kind == "pass" else "BENCHMARK",
-        sentence=f"Compared with {theirs}, {held} of {asked} performance goals are met", command=document["command"],
+        Path(folder) / "report.html", "versus.html.j2", name=Path(folder).name, kind="unknown", word="BENCHMARK",
+        sentence=f"Ordeal's broker did better than {theirs} in {sum(f > 1 for f in factors)} of {len(factors)} measurements", command=document["command"],
         configuration=[f"{figures['nodes']} nodes each", f"median of {figures['rounds']} alternating round{'s' if figures['rounds'] != 1 else ''}",
                        *(["quick mode, so the measurements are approximate"] if document.get("quick") else [])],
-        tiles=[(f"{a['holds']} / {a['of']}", a["title"].lower(), f"at least {a['factor']:g} times better") for a in figures["aims"]],
-        groups=groups, theirs=theirs, chip={True: "held", False: "violated", None: "allowed"}, chart=Markup(chart(groups)), spread=spread,
+        tiles=[], groups=groups, theirs=theirs, chart=Markup(chart(groups)), spread=spread, skipped=figures.get("skipped", []),
         failures=figures["failures"], rates=figures["rates"], equal=figures["equal_timeouts"],
         sections=[("chart", "Chart"), ("rows", "Measurements"), ("how", "Method"), ("facts", "Details")], facts=facts_of(document))
 
@@ -39,15 +37,15 @@ def spread(side: dict | None) -> str:
 
 
 def span(rows: list[dict]) -> tuple[float, float]:
-    """Ends of the logarithmic axis: ticks that take in every factor, every aim and 1."""
-    values = [v for r in rows for v in (r["times"], r["aim"]) if v] + [1.0]
+    """Ends of the logarithmic axis: ticks that take in every factor and 1."""
+    values = [r["times"] for r in rows] + [1.0]
     low = max((t for t in TICKS if t <= min(values)), default=TICKS[0])
     high = min((t for t in TICKS if t >= max(values)), default=TICKS[-1])
     return (low, high) if low < high else (low / 2, high * 2)
 
 
 def chart(groups: list) -> str:
-    """Bars from 1, to the right where we are better; a mark where the aim is. Words carry what colours say."""
+    """Bars from 1, to the right where Ordeal is better."""
     rows = [r for _, members in groups for r in members if r["times"]]
     if not rows:
         return "<p>No metric was measured for both systems.</p>"
@@ -76,26 +74,22 @@ def chart(groups: list) -> str:
 
 
 def _bar(row: dict, x, y: int) -> str:
-    state = {True: "holds", False: "short", None: "plain"}[row["holds"]]
     begin, end = sorted((x(1.0), x(row["times"])))
-    aim = f'<path d="M{x(row["aim"]):.1f} {y + 1}v{LINE - 4}" class="aim"><title>goal: {row["aim"]:g} times</title></path>' if row["aim"] else ""
-    verdict = f" · {row['shown']['verdict']}" if row["shown"]["verdict"] else ""
     return (f'<text x="{LABEL - 10}" y="{y + 16}" class="label">{escape(row["title"])}</text>'
-            f'<rect x="{begin:.1f}" y="{y + 4}" width="{max(end - begin, 1.5):.1f}" height="{LINE - 10}" rx="2" class="{state}">'
-            f'<title>{escape(row["shown"]["ours"])} against {escape(row["shown"]["theirs"])} {escape(row["unit"])}</title></rect>{aim}'
-            f'<text x="{max(end, x(row["aim"]) if row["aim"] else 0) + 6:.1f}" y="{y + 16}" class="value">{escape(row["shown"]["times"] + verdict)}</text>')
+            f'<rect x="{begin:.1f}" y="{y + 4}" width="{max(end - begin, 1.5):.1f}" height="{LINE - 10}" rx="2" class="plain">'
+            f'<title>{escape(row["shown"]["ours"])} against {escape(row["shown"]["theirs"])} {escape(row["unit"])}</title></rect>'
+            f'<text x="{end + 6:.1f}" y="{y + 16}" class="value">{escape(row["shown"]["times"])}</text>')
 
 
 def markdown(document: dict) -> str:
     """The rows as a table for docs/evidence/benchmarks.md."""
     figures = document["figures"]
     theirs = figures["titles"].get(figures["theirs"], figures["theirs"])
-    out = [f"| median of {figures['rounds']} alternating rounds | Ordeal | {theirs} | better by | goal |", "|---|---|---|---|---|"]
+    out = [f"| median of {figures['rounds']} alternating rounds | Ordeal | {theirs} | better by |", "|---|---|---|---|"]
     titles = dict(figures["kinds"])
     for row in figures["rows"]:
         said = row["shown"]
-        aim = f"{said['aim']}: {said['verdict']}" if said["aim"] else ""
-        out.append(f"| {titles[row['kind']]}: {row['title']}, {row['unit']} | {said['ours']} | {said['theirs']} | {said['times']} | {aim} |")
+        out.append(f"| {titles[row['kind']]}: {row['title']}, {row['unit']} | {said['ours']} | {said['theirs']} | {said['times']} |")
     return "\n".join(out) + "\n"
 
 

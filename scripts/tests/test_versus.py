@@ -11,7 +11,8 @@ import pytest
 from tree import ROOT
 
 from ordeal import capacity
-from ordeal.bench import ratios, versus, warm_up
+from ordeal.bench import java_tools, ratios, versus, warm_up
+from ordeal.errors import OrdealError
 from ordeal.reports import versus as page
 from ordeal.targets.kafka import kafka_files
 
@@ -179,6 +180,35 @@ def test_the_warm_up_ends_when_the_cost_stops_falling(costs, rounds):
     assert warm_up.until_warm(costs.__getitem__, warm_up.ROUNDS_MAX) == costs[:rounds]
 
 
+# ---- the output of the Java tools ----
+
+PROGRESS = "500001 records sent, 100000.2 records/sec (97.66 MB/sec), 80.1 ms avg latency, 201.0 ms max latency.\n"
+SUMMARY = ("800000 records sent, 200000.000000 records/sec (195.31 MB/sec), 70.50 ms avg latency, 201.00 ms max latency, "
+           "60 ms 50th, 150 ms 95th, 180 ms 99th, 199 ms 99.9th.\n")
+HEADER = ("start.time, end.time, data.consumed.in.MB, MB.sec, data.consumed.in.nMsg, nMsg.sec, rebalance.time.ms, fetch.time.ms, "
+          "fetch.MB.sec, fetch.nMsg.sec\n")
+CONSUMED = "2027-01-04 10:00:00:000, 2027-01-04 10:00:04:000, 781.2500, 195.3125, 800000, 200000.0000, 3000, 1000, 781.2500, 800000.0000\n"
+TIMED_OUT = "WARNING: Exiting before consuming the expected number of records: timeout (10000 ms) exceeded, or so.\n"
+
+
+def test_the_producer_is_measured_by_its_summary_and_missing_records_are_errors():
+    done = java_tools.produced(PROGRESS + SUMMARY, 800_007)
+    assert (done["acked"], done["errors"], done["seconds"], done["mb_per_s"]) == (800_000, 7, 4.0, 204.8)
+
+
+@pytest.mark.parametrize("warning", ["", TIMED_OUT])
+def test_the_consumer_is_measured_without_its_rebalance(warning):
+    done = java_tools.consumed(HEADER + warning + CONSUMED)
+    assert (done["records"], done["seconds"], done["mb_per_s"]) == (800_000, 1.0, 819.2)
+
+
+def test_a_tool_without_a_result_is_an_error():
+    with pytest.raises(OrdealError, match="no acknowledged records"):
+        java_tools.produced(PROGRESS, 800_000)
+    with pytest.raises(OrdealError, match="no fetch time"):
+        java_tools.consumed(HEADER)
+
+
 # ---- a whole comparison ----
 
 def test_a_comparison_takes_turns_and_holds_each_row_against_its_aim(compared):
@@ -198,9 +228,18 @@ def test_a_comparison_takes_turns_and_holds_each_row_against_its_aim(compared):
     assert figures["rates"]["page-cache"]["records_per_s"] == 5000 and figures["rates"]["page-cache"]["share_of_their_maximum"] <= 0.3
     assert document["versions"]["kafka"] == kafka_files.DEFAULT_VERSION and document["machine"]["processors"]
     assert json.loads((tmp_path / "copy.json").read_text()) == document
-    assert "aim: failover at least 5 times better: 1 of 1 rows hold" in said and "falls short" in said and "4.00x" in said
+    assert {"kind": "failover", "title": "Failover", "holds": 1, "of": 1, "factor": 5.0} in figures["aims"]
+    assert "4.00x" in said and "falls short" not in said
     folder = next((tmp_path / "runs").iterdir())
     assert sorted(p.name for p in folder.iterdir()) == ["figures.json", "report.html"]  # clusters leave nothing behind
+
+
+def test_without_a_jdk_the_java_client_is_reported_as_not_measured(compared, tmp_path):
+    document, said, _ = compared
+    (skipped,) = document["figures"]["skipped"]
+    assert re.fullmatch(r"the Java client: .*java has no compiler", skipped)
+    assert skipped in said and skipped in page.render(tmp_path, document).read_text()
+    assert not any("java" in row["key"] for row in document["figures"]["rows"])
 
 
 @pytest.mark.long
@@ -267,21 +306,21 @@ def test_the_page_says_every_row_and_draws_every_factor(compared, tmp_path):
     assert text.count("<rect ") == sum(1 for r in document["figures"]["rows"] if r["times"])
     for row in document["figures"]["rows"]:
         assert row["title"] in text and row["shown"]["times"] in text
-    assert "falls short" in text and "holds" in text and f"Apache Kafka {kafka_files.DEFAULT_VERSION}" in text
+    assert "falls short" not in text and f"Apache Kafka {kafka_files.DEFAULT_VERSION}" in text
     assert not re.search(r'(src|href)="https?:', text)
 
 
-def test_the_axis_takes_in_every_factor_and_aim():
-    rows = [{"times": 0.3, "aim": 10.0}, {"times": 37.0, "aim": None}]
+def test_the_axis_takes_in_every_factor():
+    rows = [{"times": 0.3}, {"times": 37.0}]
     assert page.span(rows) == (0.2, 50)
-    assert page.span([{"times": 1.0, "aim": None}]) == (0.5, 2)
+    assert page.span([{"times": 1.0}]) == (0.5, 2)
 
 
 def test_the_table_for_the_document_is_the_rows_words(compared):
     document, _, _ = compared
     lines = page.markdown(document).splitlines()
     assert len(lines) == len(document["figures"]["rows"]) + 2
-    assert any("| 4.00x | 5x: falls short |" in line for line in lines)
+    assert any(line.endswith("| 4.00x |") for line in lines)
 
 
 def test_the_plans_measure_what_they_promise():

@@ -31,16 +31,22 @@ std::vector<std::string> addresses(const std::string& bootstrap) {
   return all;
 }
 
+std::optional<sockaddr_in> socket_address(const std::string& address) {
+  const auto colon = address.rfind(':');
+  sockaddr_in to{};
+  to.sin_family = AF_INET;
+  if (colon == std::string::npos || ::inet_pton(AF_INET, address.substr(0, colon).c_str(), &to.sin_addr) != 1) {
+    return std::nullopt;
+  }
+  to.sin_port = htons(static_cast<std::uint16_t>(std::atoi(address.c_str() + colon + 1)));
+  return to;
+}
+
 bool Connection::open() {
   if (fd_ >= 0 || secured_) return true;
   if (SecuredStream::required()) return (secured_ = SecuredStream::connect(address_, 1ms * patience_ms_)) != nullptr;
-  const auto colon = address_.rfind(':');
-  sockaddr_in to{};
-  to.sin_family = AF_INET;
-  if (colon == std::string::npos || ::inet_pton(AF_INET, address_.substr(0, colon).c_str(), &to.sin_addr) != 1) {
-    return false;
-  }
-  to.sin_port = htons(static_cast<std::uint16_t>(std::atoi(address_.c_str() + colon + 1)));
+  const std::optional<sockaddr_in> to = socket_address(address_);
+  if (!to) return false;
   fd_ = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
   if (fd_ < 0) return false;
   const timeval patience{patience_ms_ / 1000, patience_ms_ % 1000 * 1000};
@@ -48,7 +54,7 @@ bool Connection::open() {
   ::setsockopt(fd_, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);  // of connecting too
   ::setsockopt(fd_, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
   ::setsockopt(fd_, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes);
-  if (::connect(fd_, reinterpret_cast<const sockaddr*>(&to), sizeof to) == 0) return true;
+  if (::connect(fd_, reinterpret_cast<const sockaddr*>(&*to), sizeof *to) == 0) return true;
   close();
   return false;
 }

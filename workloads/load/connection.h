@@ -2,6 +2,9 @@
 // no pause of its own. A call that fails closes it; the next one connects again.
 #pragma once
 
+#include <netinet/in.h>
+
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -13,6 +16,7 @@
 namespace ordeal::load {
 
 std::vector<std::string> addresses(const std::string& bootstrap);  // "H:P,H:P"
+std::optional<sockaddr_in> socket_address(const std::string& address);  // of a numeric "H:P"
 
 // The address of a group's coordinator, as that broker tells it; asks for a minute at most.
 Result<std::string> find_coordinator(const std::string& address, const std::string& group);
@@ -58,12 +62,12 @@ class Connection {
     if (!answer) return fail(answer.error());
     return std::move(answer->body);
   }
+  bool receive_all(MutableByteView into);
 
  private:
   Result<Slice> receive_frame();
   Error give_up();
   bool send_all(const Bytes& bytes);
-  bool receive_all(MutableByteView into);
 
   const std::string address_;
   const int patience_ms_;

@@ -10,6 +10,7 @@
 #include <thread>
 
 #include "workloads/client/rdkafka_internal.h"
+#include "broker/wire/messages/topics.h"
 #include "workloads/load/connection.h"
 #include "workloads/load/load.h"
 
@@ -102,6 +103,17 @@ Result<Handle> open_consumer(const Options& options) {
 }
 
 }  // namespace
+
+Status delete_topic(const Options& options) {
+  constexpr int kDeletionTimeoutMs = 30'000;
+  const wire::DeleteTopicsRequest request{.topic_names = {options.topic}, .timeout_ms = kDeletionTimeoutMs};
+  const auto response = Connection(addresses(options.bootstrap).front(), kDeletionTimeoutMs).ask(request, 3);
+  if (!response) return fail(response.error());
+  if (response->responses.size() != 1) return fail(Errc::corrupt, "a DeleteTopics response does not match its request");
+  const wire::ErrorCode error = response->responses.front().error_code;
+  if (error == wire::ErrorCode::none) return {};
+  return fail(Errc::refused, fmt::format("{} was not deleted: {}", options.topic, wire::error_name(error)));
+}
 
 Result<std::int64_t> log_ends(const Options& options) {
   auto handle = open(RD_KAFKA_PRODUCER, common_properties(options));

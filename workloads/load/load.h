@@ -118,6 +118,7 @@ Result<std::int64_t> log_ends(const Options& options);
 Result<std::int64_t> records_stored(const Options& options, std::int64_t before, std::uint64_t acked);
 
 Status make_topic(const Options& options);
+Status delete_topic(const Options& options);
 // At `rate` (which must be given), one consumer of every partition beside the producer.
 Result<LatencyFigures> latency(const Options& options);
 Result<ReadyFigures> ready(const Options& options);

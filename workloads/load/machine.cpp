@@ -9,12 +9,14 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <chrono>
 #include <cstring>
 #include <ctime>
-#include <memory>
+#include <optional>
 #include <thread>
 #include <vector>
 
+#include "workloads/load/connection.h"
 #include "workloads/load/load.h"
 
 namespace ordeal::load {
@@ -22,6 +24,8 @@ namespace {
 
 constexpr std::int64_t kNap = 1'000'000;
 constexpr std::size_t kPiece = 1 << 20;
+constexpr int kPeerTimeoutS = 30;                         // for the other process to start, or to move a piece
+constexpr std::chrono::milliseconds kConnectBackoff{10};  // while the other process is not listening yet
 
 class Descriptor {
  public:
@@ -45,30 +49,13 @@ double thread_cpu_seconds() {
   return static_cast<double>(used.tv_sec) + static_cast<double>(used.tv_nsec) * 1e-9;
 }
 
-// The client's side of either direction. It ends early if the connection closes.
-void give(int socket, std::int64_t bytes) {
-  const std::vector<char> piece(kPiece, 'o');
-  while (bytes > 0) {
-    const std::size_t next = std::min(piece.size(), static_cast<std::size_t>(bytes));
-    const ssize_t sent = ::send(socket, piece.data(), next, MSG_NOSIGNAL);
-    if (sent <= 0) return;
-    bytes -= sent;
-  }
-}
+std::size_t next_piece(std::int64_t left) { return std::min(kPiece, static_cast<std::size_t>(left)); }
 
-void take(int socket, std::int64_t bytes) {
-  std::vector<char> piece(kPiece);
-  while (bytes > 0) {
-    const ssize_t got = ::recv(socket, piece.data(), piece.size(), 0);
-    if (got <= 0) return;
-    bytes -= got;
-  }
-}
-
+// Full pieces give aligned writes, which are the cheapest for the page cache.
 Status receive_into(int file, int socket, std::int64_t bytes) {
   std::vector<char> piece(kPiece);
   while (bytes > 0) {
-    const ssize_t got = ::recv(socket, piece.data(), piece.size(), 0);
+    const ssize_t got = ::recv(socket, piece.data(), next_piece(bytes), MSG_WAITALL);
     if (got == 0) return fail(Errc::closed, "the sending end closed early");
     if (got < 0) return fail(from_system("receive"));
     for (ssize_t written = 0; written < got;) {
@@ -90,46 +77,30 @@ Status send_from(int file, int socket, std::int64_t bytes) {
   return {};
 }
 
-// Both ends of one TCP connection over loopback.
-struct Pair {
-  Pair(int broker_end, int client_end) : broker(broker_end), client(client_end) {}
-  Descriptor broker;
-  Descriptor client;
-};
-
-Result<std::unique_ptr<Pair>> connect_pair() {
+// Returns the accepted socket.
+Result<int> accept_one(const std::string& address) {
+  const std::optional<sockaddr_in> at = socket_address(address);
+  if (!at) return fail(Errc::invalid_argument, address + " is not a numeric address with a port");
   const Descriptor listener(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  socklen_t size = sizeof address;
-  auto* const generic = reinterpret_cast<sockaddr*>(&address);
-  if (::bind(*listener, generic, size) != 0 || ::listen(*listener, 1) != 0 ||
-      ::getsockname(*listener, generic, &size) != 0) {
-    return fail(from_system("listen on loopback"));
-  }
-  const int client = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  const bool connected = ::connect(client, generic, size) == 0;
-  auto pair = std::make_unique<Pair>(connected ? ::accept4(*listener, nullptr, nullptr, SOCK_CLOEXEC) : -1, client);
-  if (*pair->broker < 0) return fail(from_system("connect over loopback"));
-  return pair;
+  const int yes = 1;
+  const timeval timeout{kPeerTimeoutS, 0};
+  ::setsockopt(*listener, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
+  ::setsockopt(*listener, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
+  if (::bind(*listener, reinterpret_cast<const sockaddr*>(&*at), sizeof *at) != 0 || ::listen(*listener, 1) != 0)
+    return fail(from_system("listen at " + address));
+  const int accepted = ::accept4(*listener, nullptr, nullptr, SOCK_CLOEXEC);
+  if (accepted < 0) return fail(from_system("accept at " + address));
+  return accepted;
 }
 
-template <class Broker, class Client>
-Result<Passage> pass(std::int64_t bytes, const Broker& broker, const Client& client) {
-  const auto pair = connect_pair();
-  if (!pair) return fail(pair.error());
+template <class Transfer>
+Result<Passage> timed(std::int64_t bytes, const Transfer& transfer) {
   const std::int64_t begun = now_ns();
   const double cpu = thread_cpu_seconds();
-  std::thread other([&] { client(*(*pair)->client, bytes); });
-  const Status moved = broker(*(*pair)->broker, bytes);
-  ::shutdown(*(*pair)->broker, SHUT_WR);
-  const double used = thread_cpu_seconds() - cpu;
-  if (!moved) ::shutdown(*(*pair)->broker, SHUT_RDWR);
-  other.join();
-  if (!moved) return fail(moved.error());
+  ORDEAL_TRY(transfer());
   const auto size = static_cast<double>(bytes);
-  return Passage{size * 1e-6 / (static_cast<double>(now_ns() - begun) * 1e-9), used / (size * 1e-9)};
+  return Passage{size * 1e-6 / (static_cast<double>(now_ns() - begun) * 1e-9),
+                 (thread_cpu_seconds() - cpu) / (size * 1e-9)};
 }
 
 }  // namespace
@@ -146,16 +117,34 @@ Pauses watch_pauses(const std::function<bool()>& should_stop) {
   return pauses;
 }
 
-Result<Limits> machine_limits(const std::string& path, std::int64_t bytes) {
+Result<Limits> machine_limits(const std::string& address, const std::string& path, std::int64_t bytes) {
   const Descriptor file(::open(path.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0644));
   if (*file < 0) return fail(from_system(path));
   ::unlink(path.c_str());
-  const auto receive =
-      pass(bytes, [&](int socket, std::int64_t all) { return receive_into(*file, socket, all); }, give);
+  const Result<int> accepted = accept_one(address);
+  if (!accepted) return fail(accepted.error());
+  const Descriptor socket(*accepted);
+  const auto receive = timed(bytes, [&] { return receive_into(*file, *socket, bytes); });
   if (!receive) return fail(receive.error());
-  const auto send = pass(bytes, [&](int socket, std::int64_t all) { return send_from(*file, socket, all); }, take);
+  const auto send = timed(bytes, [&] { return send_from(*file, *socket, bytes); });
   if (!send) return fail(send.error());
   return Limits{*receive, *send};
+}
+
+Status limits_client(const std::string& address, std::int64_t bytes) {
+  Connection connection(address, kPeerTimeoutS * 1000);
+  const std::int64_t until = now_ns() + kPeerTimeoutS * kSecond;
+  while (!connection.open() && now_ns() < until) std::this_thread::sleep_for(kConnectBackoff);
+  Bytes piece(kPiece, 'o');
+  for (std::int64_t left = bytes; left > 0; left -= std::ssize(piece)) {
+    piece.resize(next_piece(left));
+    ORDEAL_TRY(connection.send(piece));
+  }
+  for (std::int64_t left = bytes; left > 0; left -= std::ssize(piece)) {
+    piece.resize(next_piece(left));
+    if (!connection.receive_all(piece)) return fail(Errc::closed, address + " did not send all bytes back");
+  }
+  return {};
 }
 
 }  // namespace ordeal::load

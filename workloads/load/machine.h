@@ -25,7 +25,10 @@ struct Limits {
   Passage receive;  // from a socket to the page cache
   Passage send;     // from the page cache to a socket
 };
-// Moves `bytes` in each direction, over loopback and through a new file `path`, which is removed afterwards.
-Result<Limits> machine_limits(const std::string& path, std::int64_t bytes);
+// Listens at `address` for one client, receives `bytes` from it into a new file `path`, and sends them back. The file
+// is removed.
+Result<Limits> machine_limits(const std::string& address, const std::string& path, std::int64_t bytes);
+// The client of machine_limits(). Either may start first.
+Status limits_client(const std::string& address, std::int64_t bytes);
 
 }  // namespace ordeal::load

@@ -1,6 +1,7 @@
 // ordeal-load: a load generator for benchmarks. Prints one JSON object on standard output.
 //
 //   ordeal-load topic   --bootstrap H:P --topic T --partitions N --replication R [--topic-config k=v]...
+//   ordeal-load delete  --bootstrap H:P --topic T
 //   ordeal-load produce --bootstrap H:P --topic T --partitions N [--acks all --size 1024 --seconds 5 --rate 0 ...]
 //   ordeal-load fetch   --bootstrap H:P --topic T --partitions N [--seconds 5]
 //   ordeal-load latency --bootstrap H:P --topic T --partitions N --rate R [--acks all --seconds 5]
@@ -16,13 +17,14 @@
 //   ordeal-load rebalance --bootstrap H:P --topic T --partitions N --members M
 //   ordeal-load queue --bootstrap H:P --topic T --partitions N --members M [--seconds 5]
 //
-//   ordeal-load limits  --path FILE [--mb-max 1000]
+//   ordeal-load limits  --address H:P --path FILE [--mb-max 1000]
+//   ordeal-load limits-client --address H:P [--mb-max 1000]
 //   ordeal-load pauses
 //
 // `produce` ends early at a SIGTERM. With --prebuilt, `produce` and `fetch` use no client library (prebuilt.h).
 // `ready` waits for a first write; `probe` and `coordinator` end soon after a SIGUSR1, which says that a fault began.
-// `limits` and `pauses` ask no broker: how fast this machine moves bytes between a socket and a new file, and for how
-// long it let nobody run, until a SIGTERM.
+// `limits` measures how fast this machine moves bytes between a new file and a socket that `limits-client` connects to.
+// `pauses` measures for how long the machine stalls, until a SIGTERM.
 //
 // Exit: 0 measured, 3 could not measure, 64 bad usage.
 #include <fmt/format.h>
@@ -58,9 +60,10 @@ struct Arguments {
   std::int32_t groups = 1;
   std::int32_t members = 1;
   std::string path;
+  std::string address;
   bool prebuilt = false;
 
-  bool asks_brokers() const { return command != "limits" && command != "pauses"; }
+  bool asks_brokers() const { return !command.starts_with("limits") && command != "pauses"; }
 };
 
 std::optional<Arguments> parse_arguments(int argc, char** argv) {
@@ -87,12 +90,14 @@ std::optional<Arguments> parse_arguments(int argc, char** argv) {
       cli::number("--members", arguments.members),
       cli::number("--interval-us", arguments.interval_us),
       cli::text("--path", arguments.path),
+      cli::text("--address", arguments.address),
       cli::flag("--prebuilt", arguments.prebuilt),
   }, 1);
   if (!words) return fmt::print(stderr, "ordeal-load: {}\n", words.error().text), std::nullopt;
   if (words->empty()) return std::nullopt;
   arguments.command = words->front();
   if (arguments.command == "limits" && arguments.path.empty()) return std::nullopt;
+  if (arguments.command.starts_with("limits") && arguments.address.empty()) return std::nullopt;
   if (arguments.asks_brokers() && arguments.options.bootstrap.empty()) return std::nullopt;
   if (arguments.options.partitions < 1 || arguments.options.size < 1) return std::nullopt;
   return arguments;
@@ -126,7 +131,11 @@ Result<json> measure_machine(const Arguments& arguments) {
     return json{{"longest_ns", pauses.longest_ns}, {"longest_at_ns", pauses.longest_at_ns}};
   }
   const std::int64_t megabytes = arguments.options.mb_max <= 0 ? 1000 : arguments.options.mb_max;
-  const auto limits = load::machine_limits(arguments.path, megabytes * 1'000'000);
+  if (arguments.command == "limits-client") {
+    ORDEAL_TRY(load::limits_client(arguments.address, megabytes * 1'000'000));
+    return json::object();
+  }
+  const auto limits = load::machine_limits(arguments.address, arguments.path, megabytes * 1'000'000);
   if (!limits) return fail(limits.error());
   return json{{"receive", to_json(limits->receive)}, {"send", to_json(limits->send)}};
 }
@@ -145,8 +154,8 @@ Result<json> measure(const Arguments& arguments) {
     if (!figures) return fail(figures.error());
     return json{{"records", figures->records}, {"errors", figures->errors}, {"seconds", figures->seconds}, {"cpu_s", figures->cpu_s}};
   }
-  if (arguments.command == "topic") {
-    ORDEAL_TRY(load::make_topic(arguments.options));
+  if (arguments.command == "topic" || arguments.command == "delete") {
+    ORDEAL_TRY(arguments.command == "topic" ? load::make_topic(arguments.options) : load::delete_topic(arguments.options));
     return json{{"topic", arguments.options.topic}};
   }
   if (arguments.command == "produce") {
@@ -200,15 +209,16 @@ Result<json> measure(const Arguments& arguments) {
 
 int main(int argc, char** argv) {
   const auto arguments = parse_arguments(argc, argv);
-  static constexpr std::array<std::string_view, 12> kCommands{"topic", "produce", "fetch",       "latency", "probe",
-                                                              "ready", "offsets", "coordinator", "limits",  "pauses", "rebalance", "queue"};
+  static constexpr std::array<std::string_view, 14> kCommands{"topic", "delete", "produce", "fetch",       "latency", "probe",
+                                                              "ready", "offsets", "coordinator", "limits", "limits-client", "pauses", "rebalance", "queue"};
   const bool known = arguments && std::ranges::find(kCommands, arguments->command) != kCommands.end();
   if (!known) {
     fmt::print(
         stderr,
-        "usage: ordeal-load topic|produce|fetch|latency|probe|ready|offsets|coordinator|rebalance|queue --bootstrap HOST:PORT[,..] "
+        "usage: ordeal-load topic|delete|produce|fetch|latency|probe|ready|offsets|coordinator|rebalance|queue --bootstrap HOST:PORT[,..] "
         "--topic NAME --partitions N ...\n"
-        "       ordeal-load limits --path FILE [--mb-max N]\n"
+        "       ordeal-load limits --address HOST:PORT --path FILE [--mb-max N]\n"
+        "       ordeal-load limits-client --address HOST:PORT [--mb-max N]\n"
         "       ordeal-load pauses\n"
         "example: ordeal-load produce --bootstrap 127.0.0.1:9092 --topic t --partitions 6 --acks all --size 1024\n");
     return 64;

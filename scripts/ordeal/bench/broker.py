@@ -20,7 +20,7 @@ class Plan:
     def __init__(self, quick: bool):
         self.starts = 3 if quick else 7
         self.produce_s = 2 if quick else 5
-        self.loads = 1 if quick else 3  # for each row of one broker with page cache, which the aims are about; medians count
+        self.loads = 1 if quick else 3  # for each row of one broker with page cache; medians count
         self.latency_s = 3 if quick else 10
         self.failovers = 2 if quick else 7
         self.hold_s = 8
@@ -93,7 +93,7 @@ def _latency(cluster: Cluster, nodes: int, fsync: bool, plan: Plan, terminal: Te
 
 
 def _small(folder: Path, preset: str, plan: Plan, terminal: Terminal) -> dict:
-    """Records of 100 bytes into one leader, three replicas, acks=all, fsync: what the target of 100,000/s is about."""
+    """Records of 100 bytes into one leader, three replicas, acks=all, fsync."""
     terminal.live("small", "100-byte records into one leader, RF 3, acks=all, fsync")
     with Cluster(folder, 3, True, preset) as cluster:
         cluster.topic("s", 1, 3, min_insync_replicas=2)
@@ -126,7 +126,7 @@ def show(terminal: Terminal, figures: dict) -> None:
 
 def _show_sections(terminal: Terminal, figures: dict) -> None:
     start = figures["start"]
-    terminal.line(f"\nstart-up to serving   {start['serving_ms']:.0f} ms (aim: under 300)   idle memory {start['idle_resident_mb']:.0f} MB (aim: under 100)")
+    terminal.line(f"\nstart-up to serving   {start['serving_ms']:.0f} ms   idle memory {start['idle_resident_mb']:.0f} MB")
     terminal.line(f"\n{'1 KiB records':<26}{'acks':>5}{'produce/s':>12}{'MB/s':>8}{'p50 ms':>9}{'p99 ms':>9}{'p99.9 ms':>10}{'CPU s/GB':>10}{'fetch MB/s':>12}{'CPU s/GB':>10}")
     for row in figures["throughput"]:
         q = row["latency_us"]
@@ -140,11 +140,10 @@ def _show_sections(terminal: Terminal, figures: dict) -> None:
         name = f"{row['brokers']} broker{'s' if row['brokers'] > 1 else ''}, {row['durability']}"
         terminal.line(f"{name:<26}{row['acks']:>5}{q['p50'] / 1e3:>12.2f}{q['p99'] / 1e3:>8.2f}{q['p999'] / 1e3:>9.2f}")
     small = figures["small"]
-    terminal.line(f"\n100-byte records into one leader, RF 3, acks=all, fsync   {small['records_per_s']:,.0f}/s (aim: at least 100,000)")
+    terminal.line(f"\n100-byte records into one leader, RF 3, acks=all, fsync   {small['records_per_s']:,.0f}/s")
     for name, words in (("sigkill", "SIGKILL of the leader"), ("cut_off", "leader isolated")):
         row = figures["failover"][name]
-        terminal.line(f"{words:<22} to the next acknowledged write: median {row['median_ms']:.0f} ms, {row['min_ms']:.0f} to {row['max_ms']:.0f} ms"
-                      f"{' (aim: under 1000)' if name == 'sigkill' else ''}")
+        terminal.line(f"{words:<22} to the next acknowledged write: median {row['median_ms']:.0f} ms, {row['min_ms']:.0f} to {row['max_ms']:.0f} ms")
     terminal.line("\nratios within this run: " + ", ".join(_ratios(figures)))
 
 

@@ -22,7 +22,6 @@ OFFSETS_TOPIC = "__consumer_offsets"
 KILL = {"do": "proc.kill"}
 SETTLE_S, SERVED_S = 1, 60
 QUIET_S = 120  # the longest that brokers may be busy after the last commit
-AIM_MS = 100
 
 
 def measure(folder: Path, preset: str, quick: bool, terminal: Terminal) -> dict:
@@ -125,7 +124,7 @@ def show(terminal: Terminal, figures: dict) -> None:
     taken, memory, cold = figures["takeovers"], figures["memory_mb"], figures["cold"]
     elected = [t["from_election_ms"] for t in taken]
     terminal.line(f"\n{figures['offsets']:,} offsets of {figures['groups']:,} groups, one coordinator; committed at {figures['committed_per_s']:,.0f}/s")
-    terminal.line(f"from election to the first correct OffsetFetch      median {median(elected):.0f} ms, {min(elected):.0f} to {max(elected):.0f} ms (aim: within {AIM_MS})")
+    terminal.line(f"from election to the first correct OffsetFetch      median {median(elected):.0f} ms, {min(elected):.0f} to {max(elected):.0f} ms")
     terminal.line(f"from the coordinator's kill to that response        median {median([t['from_kill_ms'] for t in taken]):.0f} ms")
     terminal.line(f"records that the successor still had to replay      at most {max(t['replayed'] for t in taken):,}")
     terminal.line(f"all brokers killed and started on their disks       served {cold['from_start_ms']:,.0f} ms after the start; "

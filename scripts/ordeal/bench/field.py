@@ -1,13 +1,14 @@
-"""Three brokers of any target on one machine, for measuring: started, loaded, broken and stopped in the same way.
+"""The brokers of any target on one machine, for measuring: started, loaded, broken and stopped in the same way.
 
 Every node has a network namespace of its own, and so has the load generator. The nemesis starts and breaks; nothing is
-judged. Topics are always made beforehand, with three replicas.
+judged. Topics are always made beforehand, by default with three replicas.
 """
 
 import contextlib
 import os
 import shutil
 import time
+from collections.abc import Iterator
 from pathlib import Path
 
 from ordeal import layout, paths, targets
@@ -28,13 +29,14 @@ class Field(Loads):
 
     load_s = 180
 
-    def __init__(self, folder: Path, target: str, durability: str, settings: dict, options: dict, terminal, security: str = "plaintext"):
-        self.folder, self.terminal = folder.resolve(), terminal
-        self.target = targets.find(target)(cluster_spec(target, NODES, durability, settings, options, TOPIC))
+    def __init__(self, folder: Path, target: str, durability: str, settings: dict, options: dict, terminal, security: str = "plaintext", nodes: int = NODES):
+        self.folder, self.terminal, self.nodes = folder.resolve(), terminal, nodes
+        self.target = targets.find(target)(cluster_spec(target, nodes, durability, settings, options, TOPIC))
         self.target.spec.security = security
         self.target.benchmarked = True
         self.pids: dict[int, int] = {}
         self.first_write_ms = self.ports_ms = 0.0
+        self.resources = contextlib.ExitStack()  # closed with the cluster
         self._watched = False
 
     def __enter__(self) -> "Field":
@@ -57,12 +59,13 @@ class Field(Loads):
     def __exit__(self, failed, *_) -> None:
         self.nemesis.close()
         self.target.close()
+        self.resources.close()
         if not failed:  # otherwise its logs say why
             shutil.rmtree(self.folder, ignore_errors=True)
 
     def _start(self) -> None:
         """The load generator is there first and knocks; the clock starts with the order to start the nodes."""
-        waiting = self.start_load("ready", "--topic", "ready", "--partitions", 1, "--replication", NODES, "--seconds", READY_S)
+        waiting = self.start_load("ready", "--topic", "ready", "--partitions", 1, "--replication", self.nodes, "--seconds", READY_S)
         began = time.monotonic_ns()
         for pending, node in [(self.nemesis.send("spawn", **self.target.node(self.folder, n)), n) for n in self.target.servers()]:
             self.pids[node] = pending.wait(self.target.start_s + 10)["pid"]
@@ -75,8 +78,17 @@ class Field(Loads):
     def bootstrap(self) -> str:
         return self.target.bootstrap()
 
-    def topic(self, name: str, partitions: int) -> None:
-        self.load("topic", "--topic", name, "--partitions", partitions, "--replication", NODES, "--topic-config", "min.insync.replicas=2")
+    def topic(self, name: str, partitions: int, replication: int = NODES) -> None:
+        self.load("topic", "--topic", name, "--partitions", partitions, "--replication", replication,
+                  "--topic-config", f"min.insync.replicas={min(2, replication)}", "--topic-config", "file.delete.delay.ms=0")
+
+    @contextlib.contextmanager
+    def temporary_topic(self, partitions: int, replication: int = NODES) -> Iterator[str]:
+        """Yields the name of a new topic, and deletes it so that later loads find the same brokers and free memory."""
+        name = f"bench-{self._loads}"
+        self.topic(name, partitions, replication)
+        yield name
+        self.load("delete", "--topic", name)
 
     def settle(self) -> None:
         """What the last measurement left to be written must not be paid for by the next one."""

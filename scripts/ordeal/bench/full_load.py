@@ -197,7 +197,7 @@ def show(terminal: Terminal, measurements: dict[str, Any]) -> None:
         terminal.line(f"{'baseline, ' + description:<44}{limit['mb_per_s']:,.0f} MB/s, {limit['cpu_s_per_gb']:.2f} CPU s/GB")
     counted = [run for run in measurements["runs"] if run["counts"]]
     stable = sum(not run["leaders_changed"] and not run["controllers_changed"] for run in counted)
-    terminal.line(f"no leader or controller change: {stable} of {len(counted)} valid loads (aim: all)")
+    terminal.line(f"no leader or controller change: {stable} of {len(counted)} valid loads")
 
 
 def _row(name: str, speed: str, cost: str, leaders: Any, controllers: Any, still: str, machine: str) -> str:

@@ -6,6 +6,7 @@ import time
 from pathlib import Path
 
 from ordeal import paths
+from ordeal.config import librdkafka
 from ordeal.errors import OrdealError
 
 CLIENT = "c1"  # the load generator's host
@@ -28,15 +29,15 @@ class Loads:
         return [_status_kb(pid, "VmRSS") * 1024 / 1e6 for pid in self.pids.values()]
 
     def cpu_seconds(self) -> float:
-        return sum(_cpu_seconds(pid) for pid in self.pids.values())
+        return sum(cpu_seconds(pid) for pid in self.pids.values())
 
-    def start_load(self, command: str, *words) -> tuple[str, Path]:
-        """Starts ordeal-load on the client's host; returns its process name and where its JSON goes."""
+    def start_load(self, command: str, *words, host: str = CLIENT) -> tuple[str, Path]:
+        """Starts ordeal-load with the librdkafka of trials; returns its process name and where its JSON goes."""
         self._loads += 1
         name, out = f"load-{self._loads}", self.folder / f"load-{self._loads}.json"
         argv = [str(paths.binary("ordeal-load", self.preset)), command, "--bootstrap", self.bootstrap(), *map(str, words)]
-        self.nemesis.call("spawn", id=name, kind="client", host=CLIENT, argv=argv, cwd=str(self.folder), stdout=str(out),
-                          stderr=str(self.folder / f"{name}.err"))
+        self.nemesis.call("spawn", id=name, kind="client", host=host, argv=argv, cwd=str(self.folder), stdout=str(out),
+                          stderr=str(self.folder / f"{name}.err"), env=librdkafka.environment(""))
         return name, out
 
     def wait_load(self, name: str, out: Path, timeout_s: float) -> dict:
@@ -48,6 +49,13 @@ class Loads:
 
     def load(self, command: str, *words) -> dict:
         return self.wait_load(*self.start_load(command, *words), self.load_s)
+
+    def checked_load(self, command: str, *words) -> dict:
+        """Produces or fetches, and raises an error unless that moved records without errors."""
+        done = self.load(command, *words)
+        if done["errors"] or not done["records"]:
+            raise OrdealError(f"{command} had {done['errors']} errors and {done['records']} records", f"logs: {paths.shown(self.folder)}")
+        return done
 
     def fault_times(self, fault: str) -> tuple[int, int]:
         """When it was ordered, and when it was proven."""
@@ -67,6 +75,6 @@ def _status_kb(pid: int, field: str) -> int:
     raise OrdealError(f"process {pid} has no {field}")
 
 
-def _cpu_seconds(pid: int) -> float:
-    fields = Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()
+def cpu_seconds(pid: int, main_thread_only: bool = False) -> float:
+    fields = Path(f"/proc/{pid}/task/{pid}/stat" if main_thread_only else f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")

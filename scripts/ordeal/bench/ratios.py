@@ -9,7 +9,7 @@ import statistics
 from decimal import ROUND_DOWN, Decimal
 
 MORE, LESS = "more", "less"
-# The factors that we aim for. The aim of a kind applies to all its rows, unless AIMED_ROWS names one.
+# The aims appear only in the JSON, where they are released. The aim of a kind applies to all its rows, unless AIMED_ROWS names one.
 AIMS = {"produce": 2.5, "fetch": 2.0, "p99": 3.0, "failover": 5.0, "start": 20.0, "memory": 10.0, "rebalance": 1.0, "queue": 5.0}
 PREBUILT = "page-cache.acks-all.12.none.prebuilt"
 AIMED_ROWS = {"produce": f"produce.{PREBUILT}", "fetch": f"fetch.{PREBUILT}", "p99": "p99.fsync.ack"}

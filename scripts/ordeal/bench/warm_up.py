@@ -2,11 +2,7 @@
 
 from collections.abc import Callable
 
-from ordeal.bench.field import NODES, Field
-from ordeal.credentials import secured
-from ordeal.errors import OrdealError
-from ordeal.kafka import admin
-from ordeal.testbed import dialer_process
+from ordeal.bench.field import Field
 
 ROUNDS_MAX = 16
 STABLE_ROUNDS, IMPROVEMENT = 4, 0.95  # the cost can stay level for a few rounds while the compiler is still at work
@@ -28,24 +24,15 @@ def warm_up(field: Field, rounds_max: int) -> list[float]:
     """Writes and reads batches and single records. Returns the brokers' CPU seconds per GB of batches in each round."""
 
     def cost_of_round(number: int) -> float:
-        topic = f"warm-up-{number}"
-        where = ("--topic", topic, "--partitions", PARTITIONS)
-        field.load("topic", *where, "--replication", NODES, "--topic-config", "file.delete.delay.ms=0")
-        before = field.cpu_seconds()
-        written = field.load("produce", *where, "--size", SIZE, "--seconds", SECONDS, "--mb-max", MB_MAX)["acked"]
-        cost = float((field.cpu_seconds() - before) / (max(written, 1) * SIZE / 1e9))
-        field.load("fetch", *where, "--seconds", SECONDS / 2)
-        field.load("produce", *where, "--size", SIZE, "--seconds", SECONDS / 3, "--mb-max", MB_MAX // 3, "--prebuilt")
-        field.load("fetch", *where, "--seconds", SECONDS / 6, "--prebuilt")
-        field.load("latency", *where, "--size", SIZE, "--rate", 1000, "--linger-ms", 0, "--seconds", SECONDS / 2)
-        request = {"TopicNames": [topic], "TimeoutMs": 1000 * admin.TIMEOUT_S}
-        dial = secured(dialer.dial, field.target.credentials)
-        (deleted,) = admin.call(admin.endpoints(field.bootstrap())[0], "DeleteTopics", 3, request, dial=dial)["Responses"]
-        if deleted["ErrorCode"]:
-            raise OrdealError(f"{field.target.title} did not delete {topic}: error {deleted['ErrorCode']}")
+        with field.temporary_topic(PARTITIONS) as topic:
+            where = ("--topic", topic, "--partitions", PARTITIONS)
+            before = field.cpu_seconds()
+            written = field.load("produce", *where, "--size", SIZE, "--seconds", SECONDS, "--mb-max", MB_MAX)["acked"]
+            cost = float((field.cpu_seconds() - before) / (max(written, 1) * SIZE / 1e9))
+            field.load("fetch", *where, "--seconds", SECONDS / 2)
+            field.load("produce", *where, "--size", SIZE, "--seconds", SECONDS / 3, "--mb-max", MB_MAX // 3, "--prebuilt")
+            field.load("fetch", *where, "--seconds", SECONDS / 6, "--prebuilt")
+            field.load("latency", *where, "--size", SIZE, "--rate", 1000, "--linger-ms", 0, "--seconds", SECONDS / 2)
         return cost
 
-    if not rounds_max:
-        return []
-    with dialer_process.opened(field.nemesis, field.folder) as dialer:
-        return until_warm(cost_of_round, rounds_max)
+    return until_warm(cost_of_round, rounds_max)

@@ -21,7 +21,7 @@ TARGETS = {"broker": ("ordeal-broker", "ordeal-nemesis", "ordeal-load"), "versus
            "faults": ("ordeal-broker", "ordeal-nemesis", "ordeal-load"), "moves": ("ordeal-broker", "ordeal-nemesis", "ordeal-load")}
 TARGETS["tls"] = TARGETS["test-faults"] = TARGETS["moves"]
 BESIDE_ANOTHER = ("versus", "moves", "tls")
-FULL_LOAD, SCALE = "full-load", "scale"  # the sections of `bench broker` that can run alone
+FULL_LOAD, SCALE, THREADS = "full-load", "scale", "threads"  # the sections of `bench broker` that can run alone
 DATA_PATH = "data-path"
 VERSUS_ONLY = ("target", "full", "kafka_version", "kafka_home")
 CHECK_SIZES = (1_000_000, 10_000_000)
@@ -40,7 +40,7 @@ def parser() -> Parser:
     targets.add_options(versus, without=targets.DEFAULT)
     versus.add_argument("--full", action="store_true", help="run every combination, with longer and more rounds (over an hour)")
     versus.add_argument("--rounds", type=int, metavar="N", help="rounds per broker, also of `bench throwaway` (default 3, or 5 with --full); with `bench broker`, repetitions of the full-load section (default 1)")
-    p.add_argument("--only", choices=(FULL_LOAD, SCALE, DATA_PATH), help="with `bench versus`, data-path: only throughput, CPU time and latency; with `bench broker`: only test whether leadership is stable under full load, or only measure "
+    p.add_argument("--only", choices=(FULL_LOAD, THREADS, SCALE, DATA_PATH), help="with `bench versus`, data-path: only throughput, CPU time and latency with page-cache durability; with `bench broker`: only test whether leadership is stable under full load, only measure what a second request thread could gain, or only measure "
                    "the cost of idle partitions and connections; the latter accepts --target")
     p.add_argument("--log", type=int, metavar="N", help="with `bench check`: check only a log of N operations (about 50 bytes of memory each)")
     p.add_argument("--versus", choices=judges.JUDGES, help="with `bench check`: also run this checker on the same histories")
@@ -165,14 +165,18 @@ def _versus(arguments, folder, terminal) -> dict:
 
 
 def _broker(arguments, folder, terminal) -> dict:
-    from ordeal.bench import broker, scale
+    from ordeal.bench import broker, scale, threads
 
     figures = {}
-    if arguments.only != SCALE:
+    if arguments.only in (None, FULL_LOAD):
         figures = broker.measure(folder, arguments.preset, arguments.quick, terminal, arguments.only == FULL_LOAD, arguments.rounds or 1)
         broker.show(terminal, figures)
-    if arguments.only != FULL_LOAD:
-        _name_programs(arguments.preset)
+    _name_programs(arguments.preset)
+    if arguments.only in (None, THREADS):
+        figures["threads"] = threads.measure(folder / THREADS, arguments.quick, terminal)
+        terminal.clear()
+        threads.show(terminal, figures["threads"])
+    if arguments.only in (None, SCALE):
         options = arguments.target and targets.options_of(arguments.target, arguments)
         figures["scale"] = scale.measure(folder / SCALE, arguments.quick, terminal, arguments.target, options)
         terminal.clear()

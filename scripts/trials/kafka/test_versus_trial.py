@@ -8,7 +8,7 @@ import json
 import pytest
 from harness import ordeal, told
 
-from ordeal.bench.versus import NOTHING
+from ordeal.bench.versus import JAVA, NOTHING, PAGE
 
 
 @pytest.mark.long
@@ -22,5 +22,8 @@ def test_both_brokers_are_measured_and_nothing_acknowledged_is_missing(tmp_path)
         assert row["ours"]["median"] > 0 and row["theirs"]["median"] > 0 and row["times"] > 0, row
         assert not any("not in the log" in text or "writes failed" in text for text in row["remarks"]), row
     assert {row["kind"] for row in figures["rows"]} >= {"start", "memory", "produce", "fetch", "cpu", "p99", "failover", "catchup", "rebalance", "queue"}
+    keys = {row["key"] for row in figures["rows"]}
+    assert keys >= {f"{load}.{row.key(PAGE)}" for load in ("produce", "fetch") for row in JAVA}, figures["skipped"]
+    assert min(figures["kernel_cpu_s_per_gb"].values()) > 0
     page = next(tmp_path.glob("bench-*/report.html")).read_text()
     assert page.count("<rect ") == sum(1 for row in figures["rows"] if row["times"])
