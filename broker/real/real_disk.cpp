@@ -11,6 +11,7 @@
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
+#include <utility>
 
 #include "broker/real/lent_pages.h"
 #include "broker/real/sent_pages.h"
@@ -25,6 +26,23 @@ Error from_errno(int code, const std::string& what) {
   if (code == EEXIST) kind = Errc::already_exists;
   if (code == ENOSPC || code == EDQUOT) kind = Errc::no_space;
   return {kind, fmt::format("{}: {}", what, std::strerror(code))};
+}
+
+// The kernel allocates folios as large as a write. Those of megabytes cost up to twice as much per byte to fill.
+constexpr std::size_t kWriteMax = 256 << 10;
+
+// Returns up to `size` bytes of the parts for one system call, without the first `skip` bytes of the first part.
+std::vector<iovec> pieces_of(std::span<const ByteView> parts, std::size_t skip, std::size_t size) {
+  constexpr std::size_t kPiecesMax = 512;
+  std::vector<iovec> pieces;
+  pieces.reserve(std::min(parts.size(), kPiecesMax));
+  for (const ByteView part : parts) {
+    if (size == 0 || pieces.size() == kPiecesMax) break;
+    const ByteView rest = part.subspan(std::exchange(skip, 0));
+    pieces.push_back({const_cast<std::uint8_t*>(rest.data()), std::min(rest.size(), size)});
+    size -= pieces.back().iov_len;
+  }
+  return pieces;
 }
 
 // Open for as long as this lives, also when its owner has closed it.
@@ -93,26 +111,20 @@ class RealFile final : public env::File {
   }
 
   Status write_at(std::uint64_t offset, std::span<const ByteView> parts) override {
-    std::vector<iovec> pieces;
-    pieces.reserve(parts.size());
-    for (const ByteView part : parts) {
-      if (!part.empty()) pieces.push_back({const_cast<std::uint8_t*>(part.data()), part.size()});
-    }
+    std::size_t left = 0;
+    for (const ByteView part : parts) left += part.size();
     OpenFiles::Use use(*files_, file_);
     use.wrote();
-    std::size_t first = 0;
-    while (first < pieces.size()) {
-      const int count = static_cast<int>(std::min<std::size_t>(pieces.size() - first, 512));
-      const ssize_t put = ::pwritev(use.descriptor(), pieces.data() + first, count, static_cast<off_t>(offset));
+    std::size_t skip = 0;  // the bytes at the start of `parts` that have been written
+    while (left > 0) {
+      for (; skip >= parts.front().size(); parts = parts.subspan(1)) skip -= parts.front().size();
+      const std::vector<iovec> pieces = pieces_of(parts, skip, left <= kWriteMax ? left : kWriteMax - offset % kWriteMax);
+      const ssize_t put = ::pwritev(use.descriptor(), pieces.data(), static_cast<int>(pieces.size()), static_cast<off_t>(offset));
       if (put < 0 && errno == EINTR) continue;
       if (put < 0) return fail(from_errno(errno, fmt::format("write {} at {}", path_, offset)));
       offset += static_cast<std::uint64_t>(put);
-      std::size_t left = static_cast<std::size_t>(put);
-      while (first < pieces.size() && left >= pieces[first].iov_len) left -= pieces[first++].iov_len;
-      if (left > 0) {
-        pieces[first].iov_base = static_cast<std::uint8_t*>(pieces[first].iov_base) + left;
-        pieces[first].iov_len -= left;
-      }
+      skip += static_cast<std::size_t>(put);
+      left -= static_cast<std::size_t>(put);
     }
     return {};
   }

@@ -153,3 +153,26 @@ TEST_CASE("trace events become JSON lines with text escaped") {
   CHECK(text.contains("\"error\":\"x\uFFFD\""));
   CHECK(disk.remove_tree(dir).has_value());
 }
+
+TEST_CASE("a write that needs several system calls stores every part in order") {
+  Bytes content(3'000'000);
+  for (std::size_t i = 0; i < content.size(); ++i) content[i] = static_cast<std::uint8_t>(i % 251);
+  std::vector<ByteView> parts(600);  // empty ones
+  ByteView rest = content;
+  for (std::size_t i = 0; i < 2000; ++i) {
+    parts.push_back(rest.first(i == 700 ? 1'000'000 : i % 7));
+    rest = rest.subspan(parts.back().size());
+  }
+  parts.insert(parts.end(), {rest, ByteView{}});
+  const std::string directory = scratch("parts");
+  real::RealDisk disk;
+  const auto file = disk.open(directory + "/file", env::OpenMode::create_new);
+  REQUIRE(file.has_value());
+  constexpr std::uint64_t kOffset = 12'345;
+  REQUIRE((*file)->write_at(kOffset, parts).has_value());
+  CHECK((*file)->size().value() == kOffset + content.size());
+  Bytes stored(content.size());
+  REQUIRE((*file)->read_at(kOffset, stored).has_value());
+  CHECK((stored == content));
+  std::filesystem::remove_all(directory);
+}

@@ -51,7 +51,6 @@ bool check_mapped(ByteView mapped, const std::function<bool()>& check) {
   const auto address = std::bit_cast<std::uintptr_t>(mapped.data());
   GuardedPages& pages = guarded_pages();
   pages = {address - address % page, address % page + mapped.size()};
-  ::madvise(std::bit_cast<void*>(pages.begin), pages.size, MADV_POPULATE_READ);  // only saves page faults
   std::atomic_signal_fence(std::memory_order_seq_cst);
   const bool passed = check();
   std::atomic_signal_fence(std::memory_order_seq_cst);
