@@ -78,15 +78,14 @@ class Field(Loads):
     def bootstrap(self) -> str:
         return self.target.bootstrap()
 
-    def topic(self, name: str, partitions: int, replication: int = NODES) -> None:
-        self.load("topic", "--topic", name, "--partitions", partitions, "--replication", replication,
-                  "--topic-config", f"min.insync.replicas={min(2, replication)}", "--topic-config", "file.delete.delay.ms=0")
+    def topic(self, name: str, partitions: int, replication: int = NODES, *options: str) -> None:
+        self.load("topic", "--topic", name, "--partitions", partitions, "--replication", replication, "--topic-config", f"min.insync.replicas={min(2, replication)}", *options)
 
     @contextlib.contextmanager
     def temporary_topic(self, partitions: int, replication: int = NODES) -> Iterator[str]:
         """Yields the name of a new topic, and deletes it so that later loads find the same brokers and free memory."""
         name = f"bench-{self._loads}"
-        self.topic(name, partitions, replication)
+        self.topic(name, partitions, replication, "--topic-config", "file.delete.delay.ms=0")
         yield name
         self.load("delete", "--topic", name)
 

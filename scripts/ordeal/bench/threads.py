@@ -1,6 +1,7 @@
 """`ordeal bench broker --only threads`: what a broker could gain from a second request thread.
 
-Two brokers that divide the partitions share nothing, so their throughput over that of one is an upper bound for the gain.
+Two brokers that divide the partitions share nothing, so their throughput over that of one is an upper bound for the gain. With
+librdkafka it also includes a gain of the client, which has one thread per broker.
 """
 
 import contextlib

@@ -272,7 +272,7 @@ class Versus:
         self.samples.check_acks(f"single.{durability}", side, done)
         self.samples.add(f"single.{durability}", side, done["records_per_s"])
         if side == self.theirs:
-            self.rates.setdefault(durability, ratios.fixed_rate(done["records_per_s"]))
+            self.rates[durability] = ratios.fixed_rate(min(self.samples.of(f"single.{durability}", side)))
 
     def _latency(self, cluster: Field, side: str, durability: str) -> None:
         rate = self.rates.get(durability)
