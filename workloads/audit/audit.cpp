@@ -16,17 +16,18 @@ using env::Task;
 
 namespace {
 
-client::ConsumerOptions raw_options() {
+client::ConsumerOptions raw_options(Duration fetch_wait) {
   client::ConsumerOptions options;
   options.read_committed = false;  // evidence, not a reader's view: aborted data and markers are looked at too
-  options.max_wait = 100ms;
+  options.max_wait = fetch_wait;
   options.check_crcs = false;
   return options;
 }
 
 }  // namespace
 
-Auditor::Auditor(env::Env& env, const LogConfig& config, std::uint16_t process, history::Recorder& recorder)
+Auditor::Auditor(env::Env& env, const LogConfig& config, std::uint16_t process, history::Recorder& recorder,
+                 Duration fetch_wait)
     : env_(env),
       config_(config),
       process_(process),
@@ -35,7 +36,7 @@ Auditor::Auditor(env::Env& env, const LogConfig& config, std::uint16_t process, 
       run_hash_(history::run_hash(config.run_id)),
       drains_(objects_.size()),
       cluster_(env, native_cluster_options(config, "auditor")),
-      consumer_(cluster_, raw_options()) {
+      consumer_(cluster_, raw_options(fetch_wait)) {
   for (std::size_t i = 0; i < objects_.size(); ++i) object_of_[objects_[i]] = static_cast<std::uint16_t>(i);
   report_.partitions = objects_.size();
 }

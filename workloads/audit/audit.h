@@ -26,7 +26,9 @@ struct AuditReport {
 
 class Auditor {
  public:
-  Auditor(env::Env& env, const LogConfig& config, std::uint16_t process, history::Recorder& recorder);
+  // Each query for an offset shares a connection with the fetches, so it can be delayed by up to `fetch_wait`.
+  Auditor(env::Env& env, const LogConfig& config, std::uint16_t process, history::Recorder& recorder,
+          Duration fetch_wait = 100ms);
   // Called with the report so far, for progress.
   using OnProgress = std::function<void(const AuditReport&)>;
   env::Task<AuditReport> run(OnProgress on_progress = nullptr);

@@ -65,8 +65,9 @@ int run_audit(const Arguments& arguments, workload::LogConfig config) {
   std::atomic<std::uint64_t> records{0};
   history::Recorder* into = recorder->get();
   constexpr std::uint16_t kAuditProcess = 65000;
+  static constexpr Duration kFetchWait = 5ms;  // the writers have stopped, so a longer wait only delays the offset queries
   auto audit = [&config, &records, into](env::Env& env) -> env::Task<workload::AuditReport> {
-    workload::Auditor auditor(env, config, kAuditProcess, *into);
+    workload::Auditor auditor(env, config, kAuditProcess, *into, kFetchWait);
     workload::Auditor::OnProgress count = [&records](const workload::AuditReport& so_far) { records = so_far.records; };
     workload::AuditReport report = co_await auditor.run(std::move(count));
     co_return report;
