@@ -32,7 +32,7 @@ TxnResult result_of(rd_kafka_error_t* error) {
 // producer is given up with the call's fate unknown, and its successor fences it.
 template <class Call>
 TxnResult RdProducer::bounded(int timeout_ms, Call call) {
-  constexpr Duration kPatience = std::chrono::seconds(15);
+  constexpr Duration kPatience = std::chrono::seconds(4);  // beyond the timeout; the drain of a trial waits for this
   if (!impl_->stuck) {
     const auto result = std::make_shared<TxnResult>();
     const auto attempt = [impl = impl_, result, call, timeout_ms] { *result = result_of(call(impl->handle, timeout_ms)); };

@@ -1,6 +1,7 @@
 // A call into a foreign library that may never come back, with a limit nevertheless.
 #pragma once
 
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <future>
@@ -32,7 +33,10 @@ bool within(Duration limit, Call call) {
     call();
     done.set_value();
   });
-  const bool back = ended.wait_for(limit) == std::future_status::ready;
+  constexpr Duration kSlice = std::chrono::milliseconds(250);  // a pause of the whole process uses up only one
+  bool back = false;
+  for (Duration left = limit; !back && left > Duration::zero(); left -= kSlice)
+    back = ended.wait_for(std::min(left, kSlice)) == std::future_status::ready;
   if (back) {
     thread.join();
   } else {
