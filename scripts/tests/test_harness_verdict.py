@@ -58,6 +58,15 @@ def observe(run, rows, topic=wire.TOPIC):
     return observations.file_of(run, topic)
 
 
+def test_observations_that_were_checked_in_the_background_count_only_for_the_next_verdict(tmp_path):
+    file = observe(tmp_path, [("corrupt", 3)])
+    observations.check_in_background(tmp_path)
+    found, is_complete = observations.check_all(tmp_path)[wire.TOPIC]
+    assert len(found) == 1 and is_complete
+    file.unlink()
+    assert not observations.check_all(tmp_path)
+
+
 @pytest.mark.parametrize(
     ("required", "outcome", "tag"),
     [

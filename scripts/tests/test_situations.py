@@ -8,7 +8,7 @@ import pytest
 
 from ordeal.commands import run
 from ordeal.errors import USAGE, OrdealError
-from ordeal.situations import catalog, rounds, settings
+from ordeal.situations import catalog, faults, rounds, settings
 from ordeal.situations.clients.logs import ended_by_repeated_marker
 from ordeal.situations.cluster import Partition, Roles
 from ordeal.situations.journal import Journal
@@ -17,6 +17,7 @@ from ordeal.situations.replication.checks import PartitionChecks
 from ordeal.situations.replication.model import PartitionModel
 from ordeal.situations.replication.walk import Walk
 from ordeal.situations.replication.wire import WireModel
+from ordeal.targets.kafka.kafka_releases import Release
 from ordeal.trial import availability, options
 
 
@@ -110,6 +111,33 @@ def test_kafka_gets_shorter_timers_unless_one_is_given():
     known = {"broker.session.timeout.ms", "broker.heartbeat.interval.ms", "log.cleaner.backoff.ms"}
     assert settings.for_kafka(settings.REQUIRED | {"misspelled": "1"}, known).keys() == known | {"misspelled"}
     assert settings.for_kafka({"broker.heartbeat.interval.ms": "5000"}, known) == {"broker.heartbeat.interval.ms": "5000"}
+
+
+@pytest.mark.parametrize(("version", "count"), [("3.3.2", 0), ("3.5.0", 1), ("4.1.0", 2), ("4.4.0", 3)])
+def test_kafka_gets_the_internal_timers_of_its_release_whatever_else_is_given(version, count):
+    given = {"broker.heartbeat.interval.ms": "5000"}
+    added = settings.for_kafka(given, Release.of(version).internal_settings()).keys() - given.keys()
+    assert len(added) == count and added <= settings.INTERNAL_OF_KAFKA.keys()
+
+
+def test_the_plans_own_settings_turn_off_no_check():
+    assert not settings.changing_responses(settings.REQUIRED | settings.OF_KAFKA | settings.INTERNAL_OF_KAFKA)
+
+
+def test_the_heal_of_a_lingering_fault_is_requested_at_once_and_awaited_later():
+    sent, awaited = [], []
+
+    def send(command, **_):
+        sent.append(command)
+        return SimpleNamespace(wait=lambda _: awaited.append(command))
+
+    injector = faults.Injector(SimpleNamespace(send=send), faults.ALL)
+    with injector.active(faults.messages("Fetch", [1], [2], "delay"), lingering=True):
+        pass
+    assert (sent, awaited) == (["fault.begin", "fault.heal"], [])
+    for _ in range(2):
+        injector.await_heals()
+    assert awaited == sent
 
 
 def test_a_partition_is_checked_further_until_its_log_is_affected():

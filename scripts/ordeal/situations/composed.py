@@ -104,7 +104,7 @@ class ComposedRounds(Rounds):
                 leaders[at] = self._random.choice(followers)
         if first := next(iter(leaders), None):
             cluster.elect(leaders)
-            self._wait_until(lambda: cluster.roles(first).leader == leaders[first], ELECTION_S)
+            self.wait_until(lambda: cluster.roles(first).leader == leaders[first], ELECTION_S)
         return sum(cluster.roles(at, refresh=False).leader == node for at, node in leaders.items())
 
     @contextlib.contextmanager

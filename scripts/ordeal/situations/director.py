@@ -3,6 +3,7 @@
 import contextlib
 import functools
 import itertools
+import math
 import threading
 import time
 import traceback
@@ -30,7 +31,8 @@ from ordeal.testbed.nemesis import Refused
 
 Result = TypeVar("Result")
 SERVED_SHARE = 0.6  # of the time, at least, the workload's writes are acknowledged
-CALM_START_S = 4  # in which most episodes complete once
+CALM_START_S, CALM_START_MAX_S = 1, 4  # the walk learns how followers respond; beyond that, the first fault waits for the episodes
+CALM_SHARE = 2 / 3  # of the situations, whose first episode ends before the first fault; the others are slow, or wait for a fault
 REST_MAX_S = 5
 COMPARISON_S, STALLED_MAX = 1.5, 3  # a listed round waits no longer for its comparison, and not for this many partitions
 
@@ -43,7 +45,8 @@ class Director:
         self.round = ""
         self.rounds_ended = 0
         self.is_minimized = self.has_rounds_left = False
-        self.served_share = 1.0  # the trial updates it
+        self.served_share, self.is_workload_ready = 1.0, False  # the trial updates them
+        self._pursuits: list[Pursuit] = []
         self._cluster, self._journal, self._seed = cluster, journal, seed
         self._topics = (f"{wire.TOPIC}.{number}" for number in itertools.count(1))
         self._is_faulting = self._is_healed = self._keeps_topics = False
@@ -55,10 +58,11 @@ class Director:
         """Without a schedule, the faults end after this number of `rounds`, unless it is 0."""
         # The deletion of a tiered topic can block Apache Kafka for minutes (docs/evidence/findings.md), which would stall every episode.
         self._keeps_topics = self._cluster.has_tiered_storage and not catalog.EPISODES.keys().isdisjoint(situations)
+        self._pursuits = [Pursuit(self._cluster, self._journal, self._seed, name) for name in situations if name in catalog.EPISODES]
         if not self._cluster.guest_prefix:
             self.has_rounds_left = True
             self._threads.append(self._thread(self._inject, ComposedRounds(injector, self._cluster, self._seed, servers), rounds))
-        self._threads += [self._thread(self._pursue, name) for name in situations if name in catalog.EPISODES]
+        self._threads += [self._thread(self._pursue, pursuit) for pursuit in self._pursuits]
 
     def stop_faults(self) -> bool:
         """Returns true once every fault is healed."""
@@ -104,11 +108,10 @@ class Director:
         thread.start()
         return thread
 
-    def _pursue(self, situation: str) -> None:
-        pursuit = Pursuit(self._cluster, self._journal, self._seed, situation)
-        if pursuit.run_during_faults(self._await_new_feature):
-            self._recovered.wait()
-            pursuit.run_after_faults()
+    def _pursue(self, pursuit: Pursuit) -> None:
+        during_faults = self._thread(pursuit.run_during_faults, self._await_new_feature)
+        self._recovered.wait()
+        pursuit.run_after_faults(during_faults.join)
 
     def _await_new_feature(self) -> bool:
         before = self._cluster.features.copy()
@@ -174,7 +177,8 @@ class Director:
             self._journal.record_missed(COMPARED, str(reason))
             raise TimeIsUp from reason
         try:
-            with self._walking(walk):
+            with self._walking(walk), contextlib.ExitStack() as healing:
+                healing.callback(rounds.injector.await_heals)
                 rounds.wait(calm_s)
                 for name in names:
                     self._run_round(rounds, name)
@@ -230,8 +234,16 @@ class Director:
         rounds.wait(0)
         self.rounds_ended += 1
 
+    def _await_warm_up(self, rounds: Rounds) -> None:
+        def have_episodes_run() -> bool:
+            return sum(one.has_run for one in self._pursuits) >= CALM_SHARE * len(self._pursuits)
+
+        rounds.wait_until(have_episodes_run, CALM_START_MAX_S - CALM_START_S)
+        rounds.wait_until(lambda: self.is_workload_ready, math.inf)
+
     def _choose_rounds(self, rounds: Rounds, count: int) -> Iterator[str]:
         """It ends with TimeIsUp, so that the replicas are compared only when the cluster has recovered."""
+        self._await_warm_up(rounds)
         for chosen in itertools.islice(order(rounds.available, self._seed), count or None):
             deadline = time.monotonic() + REST_MAX_S * self._cluster.time_scale
             while self.rounds_ended and self.served_share < SERVED_SHARE and time.monotonic() < deadline:

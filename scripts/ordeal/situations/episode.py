@@ -23,6 +23,7 @@ QUIET, ELECTION, RESTART, OFFLOAD = "quiet", "election", "restart", "offload"  #
 STALL_S = 15  # without progress, after the cluster has recovered from the last fault
 STALL_ATTEMPTS = 30  # in that time, so that a stall of the whole machine does not count
 LONG_STALL_S, LONG_STALL_ATTEMPTS = 45, 5  # if each attempt waits for a timeout
+EXPLAINED_STALL_S = 1  # if the brokers have logged a defect that explains the stall
 TIMEOUT_FIELDS = ("TimeoutMs", "timeoutMs")
 RESTART_WAIT_S = 10
 WAIT_FOR_MEMBERS = ("JoinGroup", "SyncGroup")
@@ -83,6 +84,7 @@ class Episode:
         self.steps: deque[str] = deque(maxlen=STEPS_KEPT)
         self.reusable_topic = ""  # one that an earlier episode of the situation has left without open transactions
         self.topics_created = 0
+        self.is_known_defect: Callable[[Violation], bool] = lambda _: False
         self._coordinators: dict[Coordinator, int] = {}
         self._informants: dict[Coordinator, int] = {}  # the latest coordinators, which cannot name an earlier one
         self._former_leaders: dict[Partition, int] = {}
@@ -116,8 +118,17 @@ class Episode:
     def in_background(self, work: Callable[[], Result]) -> Future[Result]:
         return self._threads.submit(work)
 
-    def until(self, done: Callable[[], Result | None], stalled: Exception, progress: Callable[[], int] = int) -> Result:
-        """Repeats until the result is true. Raises `stalled` only if a healthy cluster has had enough time since `progress` changed."""
+    def until(
+        self,
+        done: Callable[[], Result | None],
+        stalled: Exception,
+        progress: Callable[[], int] = int,
+        is_explained: Callable[[], bool] = bool,
+    ) -> Result:
+        """Repeats until the result is true. Raises `stalled` only if a healthy cluster has had enough time since `progress` changed.
+
+        That time is short if there is other evidence that the stall will not end.
+        """
         cluster, pause = self.cluster, 0.02
         since, achieved, calm_attempts = cluster.pace.now(), progress(), 0
         while not (result := done()):
@@ -127,6 +138,8 @@ class Episode:
                 calm_attempts += 1
                 waited_s = (cluster.pace.now() - max(since, calm_since)) / cluster.time_scale
                 if calm_attempts > (LONG_STALL_ATTEMPTS if waited_s > LONG_STALL_S else STALL_ATTEMPTS) and waited_s > STALL_S:
+                    raise stalled
+                if waited_s > EXPLAINED_STALL_S and is_explained():
                     raise stalled
             self.sleep(pause)
             pause = min(2 * pause, 0.25 * cluster.time_scale)

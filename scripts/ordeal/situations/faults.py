@@ -6,7 +6,7 @@ import threading
 from collections.abc import Collection, Iterable, Iterator
 from typing import Any
 
-from ordeal.testbed.nemesis import Nemesis
+from ordeal.testbed.nemesis import Nemesis, Pending
 
 Fault = dict[str, Any]
 BASIC = ("net.partition", "net.simplex", "proc.kill", "proc.pause", "proc.restart")
@@ -48,10 +48,14 @@ class Injector:
         self.nemesis, self.verbs = nemesis, verbs
         self.in_use = threading.RLock()  # held while any fault is active
         self._ids = itertools.count(1)
+        self._healing: list[Pending] = []
 
     @contextlib.contextmanager
-    def active(self, *faults: Fault) -> Iterator[None]:
-        """Leaves out the faults that the trial lacks. The nemesis verifies the others, and the verdict reports those that failed."""
+    def active(self, *faults: Fault, lingering: bool = False) -> Iterator[None]:
+        """Leaves out the faults that the trial lacks. The nemesis verifies the others, and the verdict reports those that failed.
+
+        The heal of a delay is verified only when its last message has arrived. With `lingering`, the block ends before that.
+        """
         assert all(fault["do"] in ALL for fault in faults)
         named = {f"s{next(self._ids)}": fault for fault in faults if fault["do"] in self.verbs}
         with self.in_use:
@@ -62,5 +66,17 @@ class Injector:
             try:
                 yield
             finally:
-                for pending in [*begun.values(), *(self.nemesis.send("fault.heal", id=name) for name in named)]:
-                    pending.wait(COMMAND_S)
+                replies = [*begun.values(), *(self.nemesis.send("fault.heal", id=name) for name in named)]
+                if lingering:
+                    self._healing += replies
+                else:
+                    _await(replies)
+
+    def await_heals(self) -> None:
+        """Returns when no lingering fault has a message in flight."""
+        _await(self._healing)
+
+
+def _await(replies: list[Pending]) -> None:
+    while replies:
+        replies.pop(0).wait(COMMAND_S)

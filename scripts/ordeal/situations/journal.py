@@ -68,6 +68,12 @@ class Journal:
             self.findings[explanation.name_of(finding)] += 1
         return explanation
 
+    def is_known_defect(self, finding: Finding) -> bool:
+        """It records nothing."""
+        with self._explaining:
+            self._explainer.logs.read()
+            return bool(self._explainer.explain(finding).defect)
+
     def record_round(self, name: str, topic: str) -> None:
         self._append("round", name=name, topic=topic)
 

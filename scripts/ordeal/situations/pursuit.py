@@ -4,6 +4,7 @@ import contextlib
 import functools
 import itertools
 import random
+import threading
 from collections.abc import Callable
 
 from ordeal.situations import catalog, guest, settings
@@ -13,6 +14,7 @@ from ordeal.situations.journal import Journal
 from ordeal.situations.outcomes import NoRace, NotReached, Unserved, Unsupported, Violation
 
 TOPICS_MAX = 30  # per situation
+STAGGER_S = 0.3  # the first episodes begin within this time
 
 
 def attempt(journal: Journal, situation: str, episode: Episode, work: Callable[[], None]) -> tuple[Exception | None, bool]:
@@ -37,7 +39,10 @@ class Pursuit:
         self._variations = itertools.cycle(self._order_of_variations())
         self._versions = itertools.cycle(self._random.sample((1, 2), 2))
         self._numbers = itertools.count(1)
-        self._topic, self._topics = "", 0
+        self._topic, self._topics = "", 0  # one that no episode is using, and how many were created
+        self._lock = threading.Lock()
+        self._needs_last_episodes = True
+        self.has_run = False  # an episode has ended
         self._unserved: dict[tuple[str, int], bool] = {}  # by variation and transaction version: whether its latest episode was
 
     def _order_of_variations(self) -> tuple[str, ...]:
@@ -45,9 +50,12 @@ class Pursuit:
             return OFFLOAD, ELECTION, OFFLOAD, RESTART
         return (QUIET, ELECTION) if self._cluster.guest_prefix else (QUIET, *self._random.sample((ELECTION, RESTART), 2))
 
-    def run_during_faults(self, await_new_feature: Callable[[], bool]) -> bool:
+    def run_during_faults(self, await_new_feature: Callable[[], bool]) -> None:
+        self._needs_last_episodes = self._repeat(await_new_feature)
+
+    def _repeat(self, await_new_feature: Callable[[], bool]) -> bool:
         """Repeats the situation in each variation. Returns whether the last episodes are still to run."""
-        cluster, rest_s = self._cluster, self._random.uniform(0, 1)
+        cluster, rest_s = self._cluster, self._random.uniform(0, STAGGER_S) / self._cluster.time_scale
         topics_max = guest.TOPICS_MAX if cluster.guest_prefix else TOPICS_MAX
         while self._topics < topics_max and not cluster.faults_over.wait(cluster.pace.extend(rest_s * cluster.time_scale)):
             variation, version = next(self._variations), self._next_version()
@@ -62,11 +70,17 @@ class Pursuit:
             rest_s = self._random.uniform(0, 2) * (1 + self._topics / 2) if self._journal.reached[self._situation] else 0.5
         return True
 
-    def run_after_faults(self) -> None:
-        """Runs once without a failover, which could clear a stall, and once in each form that the cluster has not served."""
-        for form in dict.fromkeys([(QUIET, self._next_version()), *filter(self._unserved.get, self._unserved)]):
-            if not self._is_served(*form):
-                return
+    def run_after_faults(self, await_earlier: Callable[[], None] = lambda: None) -> None:
+        """Runs once without a failover, which could clear a stall, and once in each form that the cluster has not served.
+
+        The first of these runs beside an episode that began during the faults, for whose end `await_earlier` waits.
+        """
+        first = (QUIET, self._next_version())
+        is_served = self._needs_last_episodes and self._is_served(*first)
+        await_earlier()
+        for form in filter(self._unserved.get, self._unserved):
+            if form != first and is_served and self._needs_last_episodes:
+                is_served = self._is_served(*form)
 
     def _is_served(self, variation: str, version: int) -> bool:
         """On a healthy cluster, a valid request must succeed and a guaranteed effect must come."""
@@ -94,12 +108,16 @@ class Pursuit:
         name = f"{self._cluster.guest_prefix or TOPIC_PREFIX}{self._situation}.{next(self._numbers)}"
         self._cluster.admit(name)
         episode = Episode(self._cluster, name, self._seed, variation, version)
-        episode.reusable_topic = self._topic
+        episode.is_known_defect = lambda violation: self._journal.is_known_defect(episode.finding(self._situation, violation))
+        with self._lock:
+            episode.reusable_topic, self._topic = self._topic, ""
         return episode
 
     def _attempt(self, episode: Episode) -> tuple[Exception | None, bool]:
         ended, is_new_finding = attempt(
             self._journal, self._situation, episode, functools.partial(catalog.EPISODES[self._situation], episode)
         )
-        self._topic, self._topics = "" if ended else episode.reusable_topic, self._topics + episode.topics_created
+        with self._lock:
+            self._topic, self._topics = "" if ended else episode.reusable_topic, self._topics + episode.topics_created
+        self.has_run = True
         return ended, is_new_finding

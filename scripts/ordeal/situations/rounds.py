@@ -14,6 +14,7 @@ from ordeal.situations.replication.walk import Walk
 
 EVICTION_S = 5
 RECOVERY_S = 15
+POLL_S = 0.03
 
 
 class TimeIsUp(Exception):
@@ -37,14 +38,14 @@ class Rounds:
 
     def slow_links(self) -> None:
         """Replication is slower than elections, and differs from link to link."""
-        with self._slow_replication():
-            self.wait(3)
+        with self._slow_replication() as began:
+            self.wait(3, since=began)
 
     def lossy_links(self) -> None:
         """Packets between the brokers are lost and verifications of transactions are late, so that messages overtake each other."""
         nodes = self._cluster.nodes
         loss = {"do": "net.loss", "on": hosts(nodes), "params": {"percent": 8, "listeners": ["replication"]}}
-        with self._faults(self._late("AddPartitionsToTxn", nodes, nodes, 700, reply=True)):
+        with self._faults(self._late("AddPartitionsToTxn", nodes, nodes, 700, reply=True), lingering=True):
             self._cluster.are_verifications_late = True
             self.wait(1.5)
             self._cluster.are_verifications_late = False
@@ -61,8 +62,8 @@ class Rounds:
     def stale_metadata(self) -> None:
         """A broker loses the controller and keeps fetching, while leadership moves between the others."""
         node = next(self._victims)
-        with self._slow_replication(fast=node):
-            self.wait(0.3)
+        with self._slow_replication(fast=node) as began:
+            self.wait(0.3, since=began)
             with self._absent(node, self._isolation(node, "control")):
                 self.wait(2.5)
                 self.walk.note_missed_epochs(node)
@@ -72,8 +73,8 @@ class Rounds:
         """A broker learns of elections and ISR changes later than the others."""
         node = next(self._victims)
         others = [server for server in self._servers if server != node]
-        with self._slow_replication(), self._faults(self._delay(others, [node], self._random.choice((200, 400)), "control")):
-            self.wait(2.5)
+        with self._slow_replication(also=[self._delay(others, [node], self._random.choice((200, 400)), "control")]) as began:
+            self.wait(2.5, since=began)
 
     def crash(self) -> None:
         """A broker is killed, and rejoins over slow links."""
@@ -99,7 +100,7 @@ class Rounds:
                 behind.close()
                 if len(peers := self._peers(node)) > 1:
                     late = self._late("Fetch", peers, [node], 600, reply=True), self._late("Fetch", peers, peers, 600)
-                    slowed.enter_context(self._faults(*late))
+                    slowed.enter_context(self._faults(*late, lingering=True))
             self._cluster.restarts.update(nodes)
             self.wait(2)
 
@@ -129,7 +130,7 @@ class Rounds:
             with self._absent(joiner, self._isolation(joiner, "control")):
                 holding.enter_context(self._faults(*self._held_isr_changes(leader)))
             self.wait(0.6)
-            behind.enter_context(self._faults(late))
+            behind.enter_context(self._faults(late, lingering=True))
             self.wait(2)
             holding.close()
             self.wait(0.5)
@@ -167,7 +168,7 @@ class Rounds:
 
     def recover(self, stalled_max: int) -> None:
         """Waits for full ISRs. The end of the trial reports a cluster that does not recover."""
-        self._wait_until(lambda: self.walk.under_replicated() <= stalled_max, RECOVERY_S * self._cluster.time_scale**0.5)
+        self.wait_until(lambda: self.walk.under_replicated() <= stalled_max, RECOVERY_S * self._cluster.time_scale**0.5)
 
     def await_all_replicas(self) -> None:
         """Returns when every broker reports full ISRs for all topics, so that one disk can be lost."""
@@ -179,22 +180,23 @@ class Rounds:
                     return
             self.wait(0.2)
 
-    def wait(self, seconds: float) -> None:
-        if self._cluster.faults_over.wait(seconds * self._cluster.time_scale**0.5):
+    def wait(self, seconds: float, since: float | None = None) -> None:
+        elapsed_s = 0 if since is None else time.monotonic() - since
+        if self._cluster.faults_over.wait(seconds * self._cluster.time_scale**0.5 - elapsed_s):
             raise TimeIsUp
 
-    def _wait_until(self, holds: Callable[[], bool], limit_s: float) -> None:
+    def wait_until(self, holds: Callable[[], bool], limit_s: float) -> None:
         deadline = time.monotonic() + limit_s * self._cluster.time_scale**0.5
         while time.monotonic() < deadline and not holds():
-            self.wait(0.1)
+            self.wait(POLL_S)
 
     def _held_isr_changes(self, leader: int) -> list[Fault]:
         return [messages(api, [leader], self._servers, "hold") for api in ("AlterPartition", "alter_partition")]
 
     def _fail_process(self, verb: str, down_s: float) -> None:
         node = next(self._victims)
-        with self._slow_replication(slow=node):
-            self.wait(0.3)
+        with self._slow_replication(slow=node) as began:
+            self.wait(0.3, since=began)
             with self._absent(node, of_processes(verb, f"n{node}")):
                 self.wait(down_s)
             self._cluster.restarts[node] += verb != "proc.pause"
@@ -204,7 +206,7 @@ class Rounds:
     def _absent(self, node: int, fault: Fault) -> Iterator[None]:
         """Injects a fault that takes a broker out of the cluster, and waits until it has left the ISRs."""
         with self._cluster.failing(node), self._faults(fault):
-            self._wait_until(lambda: len(self._cluster.nodes) < 3 or self.walk.has_evicted(node), self._cluster.pace.extend(EVICTION_S))
+            self.wait_until(lambda: len(self._cluster.nodes) < 3 or self.walk.has_evicted(node), self._cluster.pace.extend(EVICTION_S))
             yield
 
     @contextlib.contextmanager
@@ -212,22 +214,29 @@ class Rounds:
         """Lets a leader write records that only its successor lacks. The delay begins just before the election."""
         self.walk.choose_leaders(leader)
         self.wait(0.4)
+        self.injector.await_heals()  # a late fetch of the previous round would keep a follower from copying the records
         with contextlib.ExitStack() as delayed:
             with self._faults(messages("Fetch", [leader], [successor], "hold", reply=True)):
                 self.wait(0.4)
-                delayed.enter_context(self._faults(delay))
+                delayed.enter_context(self._faults(delay, lingering=True))
                 self.wait(0.15)
                 self.walk.choose_leaders(successor)
                 self.wait(0.3)
             yield
 
-    def _slow_replication(self, fast: int = 0, slow: int = 0) -> contextlib.AbstractContextManager[None]:
-        """Delays the links that do not end at `fast`, or only those that end at `slow`, or else two of every three."""
+    @contextlib.contextmanager
+    def _slow_replication(self, fast: int = 0, slow: int = 0, also: Sequence[Fault] = ()) -> Iterator[float]:
+        """Delays the links that do not end at `fast`, or only those that end at `slow`, or else two of every three.
+
+        It yields when the delays began. They are in effect while the nemesis verifies them, which takes as long as the longest.
+        """
         links = [self._random.sample(pair, 2) for pair in itertools.combinations(self._cluster.nodes, 2)]
         self._random.shuffle(links)
         links = [link for link in links if fast not in link and (not slow or slow in link)]
         delays_ms = itertools.cycle((250, 100) if fast or slow else (250, 100, 0))
-        return self._faults(*(self._delay([a], [b], by, "replication") for (a, b), by in zip(links, delays_ms) if by))
+        began = time.monotonic()
+        with self._faults(*(self._delay([a], [b], by, "replication") for (a, b), by in zip(links, delays_ms) if by), *also):
+            yield began
 
     def _delay(self, senders: list[int], receivers: list[int], by_ms: int, listener: str) -> Fault:
         return of_links("net.delay", senders, receivers, by=self._scaled(by_ms), listeners=[listener])
@@ -244,9 +253,9 @@ class Rounds:
     def _isolation(self, node: int, *listeners: str) -> Fault:
         return partition([node], [server for server in self._servers if server != node], *listeners)
 
-    def _faults(self, *faults: Fault) -> contextlib.AbstractContextManager[None]:
+    def _faults(self, *faults: Fault, lingering: bool = False) -> contextlib.AbstractContextManager[None]:
         self.wait(0)
-        return self.injector.active(*faults)
+        return self.injector.active(*faults, lingering=lingering)
 
 
 Round = Callable[[Rounds], None]

@@ -20,17 +20,21 @@ ASSUMED = (*REQUIRED, "unclean.leader.election.enable", "*.id.expiration.ms", "o
            "log.message.format.version", "inter.broker.protocol.version", "replica.fetch.*.ms")  # fmt: skip
 # Defaults that let Apache Kafka detect a failure and restart sooner.
 OF_KAFKA = {
-    "broker.session.timeout.ms": "4000",
+    "broker.session.timeout.ms": "3000",
     "broker.heartbeat.interval.ms": "500",
     "zookeeper.session.timeout.ms": "4000",
     "replica.lag.time.max.ms": "8000",
     "replica.fetch.backoff.ms": "200",
-    "log.initial.task.delay.ms": "1000",
-    "producer.id.expiration.check.interval.ms": "1000",
     "log.cleaner.dedupe.buffer.size": "4194304",
     "offsets.topic.num.partitions": "17",
     "transaction.state.log.num.partitions": "17",
     "share.coordinator.state.topic.num.partitions": "3",
+}
+# Internal timers of Apache Kafka, which it does not document. With the defaults, each of these waits takes 30 s or more.
+INTERNAL_OF_KAFKA = {
+    "log.initial.task.delay.ms": "1000",
+    "producer.id.expiration.check.interval.ms": "1000",
+    "group.share.initialize.retry.interval.ms": "5000",
 }
 # The probes' models take the values of these from the trial.
 MODELLED = ("group.*.session.timeout.ms", "group.*.heartbeat.interval.ms", "group.share.*record.lock.duration.ms",
@@ -69,10 +73,10 @@ def conflicts(given: Iterable[str]) -> list[str]:
 def changing_responses(given: Iterable[str], probe: str = "") -> list[str]:
     """Selects the settings that concern one probe, or any situation."""
     patterns = [one for probes, some in CHANGE_RESPONSES.items() if not probe or fnmatch.fnmatch(probe, probes) for one in some]
-    return [key for key in given if matches(key, patterns) and not matches(key, MODELLED)]
+    return [key for key in given if matches(key, patterns) and not matches(key, (*MODELLED, *INTERNAL_OF_KAFKA))]
 
 
 def for_kafka(given: Mapping[str, str], known: Collection[str]) -> dict[str, str]:
-    """Leaves out the plan's settings that this release lacks. Its timers depend on each other, so one that is given disables them all."""
-    merged = dict(given) if OF_KAFKA.keys() & given.keys() else OF_KAFKA | dict(given)
+    """Leaves out the plan's settings that this release lacks. Those of OF_KAFKA depend on each other, so giving one disables all."""
+    merged = INTERNAL_OF_KAFKA | ({} if OF_KAFKA.keys() & given.keys() else OF_KAFKA) | dict(given)
     return {key: value for key, value in merged.items() if key in known or (key in given and key not in REQUIRED)}

@@ -50,8 +50,9 @@ class ClientHosts:
             # A fault while Kafka initializes a share group leaves the group idle for 30 s (group.share.initialize.retry.interval.ms).
             # The checker reports a group that never delivers.
             monitor.wait_for(lambda: monitor.live.total("member_commits"), limit, "drive", "waiting for the first delivery")
-        elif self._spec.situations and self._spec.order:
+        elif self._spec.situations and self._spec.order and (self._spec.rounds or not self._target.controlled):
             # With that plan's timers, a group without offsets expires as soon as a fault has removed its members.
+            # Rounds that are not listed wait for this commit themselves, while the episodes begin.
             monitor.wait_for(lambda: monitor.live.total("member_commits"), limit, "drive", "waiting for the first commit")
 
     def read_settings(self) -> dict[str, Any]:

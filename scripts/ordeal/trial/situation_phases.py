@@ -23,6 +23,7 @@ from ordeal.situations.cluster import Cluster
 from ordeal.situations.director import Director
 from ordeal.situations.episode import OFFLOAD
 from ordeal.situations.journal import Journal
+from ordeal.situations.replication import observations
 from ordeal.situations.zookeeper import ZooKeeper
 from ordeal.targets.base import Target
 from ordeal.targets.external import ExternalCluster
@@ -133,10 +134,16 @@ class SituationPhases:
     def tick(self) -> None:
         self._director.check()
         self._restart_crashed()
+        self._director.is_workload_ready = self._is_workload_ready()
         if self._probes:
             self._probes.poll()
         if not self._cluster.faults_over.is_set():
             self._measure_service()
+
+    def _is_workload_ready(self) -> bool:
+        """With the plan's timers, a group without offsets expires as soon as a fault has removed its members."""
+        is_late = time.monotonic() - self._began > self._target.connect_s  # the checker reports a pipeline that never commits
+        return not self._target.spec.order or bool(self._monitor.live.total("member_commits")) or is_late
 
     def _measure_service(self) -> None:
         now, acknowledged = time.monotonic(), self._monitor.live.total("ok")
@@ -176,15 +183,19 @@ class SituationPhases:
     def _has_ended(self) -> bool:
         return self._director.has_ended() and (not self._probes or self._probes.have_ended)
 
-    def finish(self) -> None:
+    def end_probes(self) -> None:
         if self._probes:
             self._probes.finish()
+
+    def finish(self) -> None:
+        """It follows end_probes()."""
         deadline = self.pace.now() + (limit_s := FINISH_S * self._target.patience)
         self._monitor.wait_for(
             lambda: self._has_ended() or self.pace.now() > deadline, EXTENSION_MAX * limit_s, "settle", "completing the situations"
         )
         if self._has_ended():
             self.journal.record_end()
+            observations.check_in_background(self.journal.run)
         for text in guest.clean_up(self._cluster) if self._cluster.guest_prefix else ():
             self._terminal.phase("settle", text)
         self._monitor.observers.remove(self)

@@ -59,8 +59,7 @@ def _findings(run: Path, events: list[Row]) -> tuple[list[Finding], list[str]]:
     needed = {finding.prefix for finding, is_derived in recorded if is_derived}
     if events[0].get("has_observations"):
         needed |= {wire.TOPIC for event in events if (event["event"], event.get("topic")) == ("round", wire.TOPIC)}
-    checked = {path.stem: observations.check(path) for path in sorted((run / observations.DIRECTORY).glob("*.jsonl"))}
-    complete = {topic: found for topic, (found, is_complete) in checked.items() if is_complete}
+    complete = {topic: found for topic, (found, is_complete) in observations.check_all(run).items() if is_complete}
     clock = next((finding.unix_s - finding.t / 1e9 for finding, _ in recorded), 0)
     derived = [dataclasses.replace(one, unix_s=clock and clock + one.t / 1e9) for found in complete.values() for one in found]
     others = [finding for finding, is_derived in recorded if not (is_derived and finding.prefix in complete)]

@@ -29,6 +29,7 @@ from ordeal.situations import composed
 from ordeal.tail import last_lines
 from ordeal.targets.base import STATE, WATCH_FOLDER
 from ordeal.targets.external import ExternalCluster
+from ordeal.targets.kafka import KafkaBroker
 from ordeal.terminal import Terminal, clock, count, seconds
 from ordeal.testbed.nemesis import Pending, Refused
 from ordeal.trial import availability, document, effective, failfast, machines, preflight, situation_options, testbeds, verdict, warnings
@@ -398,16 +399,18 @@ class Trial:
     def _drain(self, unhealthy: str) -> None:
         s = self.spec
         self.phases["drain"] = time.monotonic_ns()
-        self.unmet += self.clients.stop(self._situations.pace.extend(1) if self._situations else 1)
         if self._situations:
-            self._situations.finish()
-            self.unmet += self._situations.unmet()
-            self.pace = self._situations.pace.measurements()
+            self._situations.end_probes()
+        self.unmet += self.clients.stop(self._situations.pace.extend(1) if self._situations else 1)
         if effective.settings(s, self.read_back).get("log.retention.acts"):  # retention must not delete segments during the final read
             self.monitor.sleep(1 + min(10, int(s.settings.get("log.retention.check.interval.ms", 0)) / 500))
         audited = self.clients.audit()
         partitions = f"{audited.get('partitions_drained', '?')}/{audited.get('partitions', s.partitions)}"
         self.terminal.phase("drain", f"{partitions} partitions read to their end · {audited.get('records', 0):,} records")
+        if self._situations:  # they have topics and groups of their own, so their last checks run beside the final read
+            self._situations.finish()
+            self.unmet += self._situations.unmet()
+            self.pace = self._situations.pace.measurements()
 
     def _stop(self) -> None:
         monitor = self.monitor
@@ -426,9 +429,26 @@ class Trial:
     def _stop_servers(self) -> None:
         monitor, limit = self.monitor, self.target.stop_s
         for nodes in (self.target.nodes(), self.target.metadata_nodes()):
-            waiting = [monitor.nemesis.send("stop", id=f"n{n}", timeout_ms=limit * 1000) for n in nodes]
-            if slow := [one for one in waiting if monitor.wait_while(one, "stop", "controlled shutdown", limit + 10).get("killed")]:
+            waiting = {n: monitor.nemesis.send("stop", id=f"n{n}", timeout_ms=limit * 1000) for n in nodes}
+            self._end_last_voter(waiting)
+            if slow := [n for n in nodes if monitor.wait_while(waiting[n], "stop", "controlled shutdown", limit + 10).get("killed")]:
                 self.terminal.phase("stop", f"{count(len(slow), 'broker')} ignored SIGTERM for {limit} s and had to be killed")
+
+    def _end_last_voter(self, stopping: dict[int, Pending]) -> None:
+        """Kills a node of Apache Kafka whose shutdown waits only for the quorum, when the other nodes have exited."""
+        target = self.target
+        if not isinstance(target, KafkaBroker) or target.metadata_nodes() or len(stopping) < 2:
+            return
+
+        def running() -> list[int]:
+            return [node for node, pending in stopping.items() if not pending.done()]
+
+        def has_only_idle_voter() -> bool:
+            return len(left := running()) < 2 and all(target.awaits_only_quorum(self.folder, node) for node in left)
+
+        self.monitor.wait_for(has_only_idle_voter, target.stop_s, "stop", "controlled shutdown")
+        for node in running() if has_only_idle_voter() else ():
+            self.monitor.nemesis.call("stop", id=f"n{node}", signal="KILL")
 
     def _check(self, may_repeat: bool = True) -> int:
         self.terminal.live("check", "reading the history")

@@ -3,17 +3,22 @@
 import contextlib
 import functools
 import json
+import math
 import socket
 import subprocess
+import threading
 import time
 
 import pytest
 from harness import command, environment, ordeal, told, verdict
 
 from ordeal import Broker
+from ordeal.defects.explanation import Explainer
 from ordeal.errors import HARNESS, OrdealError
 from ordeal.kafka import admin, survey
 from ordeal.situations import catalog, episode, faults
+from ordeal.situations.clients.logs import logs
+from ordeal.situations.clients.producers import Transactional
 from ordeal.situations.cluster import Cluster
 from ordeal.situations.director import Director
 from ordeal.situations.journal import Journal, read_events
@@ -93,6 +98,60 @@ def test_a_guaranteed_effect_must_come_if_the_brokers_have_the_plans_timers(buil
         assert last_episodes(cluster, tmp_path / "unknown", "expired-log") == "missed"
         cluster.has_short_timers = True
         assert last_episodes(cluster, tmp_path / "configured", "expired-log") == "stalled"
+
+
+def test_a_hanging_transaction_is_reported_early_only_if_a_broker_has_logged_its_cause(built, tmp_path, monkeypatch):
+    monkeypatch.setattr(episode, "STALL_S", math.inf)
+    monkeypatch.setattr(episode, "EXPLAINED_STALL_S", 0)
+    (log_file := tmp_path / "nodes" / "1" / "broker.log").parent.mkdir(parents=True)
+    log_file.touch()
+    skipped = "Couldn't find leader endpoint for partitions Set({}-0) while trying to send transaction markers for other, these\n"
+    explained = []
+
+    def hang(one):
+        (log,), is_known_defect = logs(one), one.is_known_defect
+        Transactional(one).write(log)
+        lines = iter(["", skipped.format("another-topic"), skipped.format(log.at.topic)])
+
+        def after_next_line(violation):
+            with log_file.open("a") as out:
+                out.write(next(lines))
+            explained.append(is_known_defect(violation))
+            return explained[-1]
+
+        one.is_known_defect = after_next_line
+        log.read()
+
+    monkeypatch.setitem(catalog.EPISODES, "offline-participant", hang)
+    with healthy() as (_, cluster):
+        Pursuit(cluster, Journal(tmp_path, {}, Explainer(tmp_path, "kafka 4.4.0")), 1, "offline-participant").run_after_faults()
+    last = read_events(tmp_path)[-1]
+    assert (explained, last["property"], last["defect"]) == ([False, False, True], "hanging-transaction", "KAFKA-20734")
+
+
+def test_the_last_episode_does_not_wait_for_an_earlier_one_but_the_end_does(built, tmp_path, monkeypatch):
+    began, may_end, topics = threading.Event(), threading.Event(), []
+
+    def situation(one):
+        topics.append(one.topic(1)[0].topic)
+        if len(topics) == 2:  # it has reused the first topic
+            began.set()
+            may_end.wait()
+
+    monkeypatch.setitem(catalog.EPISODES, "retried-commit", situation)
+    with healthy() as (_, cluster):
+        cluster.guest_prefix = "guest."
+        director = Director(cluster, journal := Journal(tmp_path, {}), 1)
+        director.start(["retried-commit"], faults.Injector(None, ()), [])
+        began.wait()
+        director.stop_faults()
+        director.begin_last_checks(healthy=True)
+        wait = functools.partial(episode.Episode(cluster, "wait", 1).until, stalled=TimeoutError())
+        wait(lambda: journal.reached["retried-commit"] == 2)
+        assert topics[0] == topics[1] != topics[2] and not director.has_ended()
+        may_end.set()
+        wait(director.has_ended)
+        assert journal.reached["retried-commit"] == 3
 
 
 def test_writes_that_take_longer_than_their_first_timeout_are_no_stall(built, tmp_path):

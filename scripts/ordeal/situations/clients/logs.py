@@ -145,11 +145,14 @@ class Log:
                 position = end
             return True
 
-        try:
-            self._episode.until(read_on, TimeoutError(), lambda: position)
-        except TimeoutError:
+        def stall() -> Violation:
             text = f"a reader of {self.at} cannot get past offset {position}, although every transaction has ended"
-            raise Violation("hanging-transaction" if blocked else "stalled", text) from None
+            return Violation("hanging-transaction" if blocked else "stalled", text)
+
+        try:
+            self._episode.until(read_on, TimeoutError(), lambda: position, lambda: blocked and self._episode.is_known_defect(stall()))
+        except TimeoutError:
+            raise stall() from None
         return found
 
     def read_replicas(self) -> Iterator[list[Record]]:

@@ -2,6 +2,7 @@
 
 import json
 from collections.abc import Sequence
+from concurrent.futures import Future, ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
@@ -14,6 +15,8 @@ from ordeal.situations.replication.checks import PartitionChecks
 DIRECTORY = "observations"
 END = b'["end"]'
 _encode = json.JSONEncoder(separators=(",", ":"), check_circular=False).encode
+Checked = dict[str, tuple[list[Finding], bool]]  # the results of check(), by topic
+_begun: dict[Path, Future[Checked]] = {}  # by run
 
 
 def file_of(run: Path, topic: str) -> Path:
@@ -37,6 +40,21 @@ class Writer:
 
     def _append(self, row: object) -> None:
         self._file.write(_encode(row).encode() + b"\n")
+
+
+def check_in_background(run: Path) -> None:
+    """Begins the work of the next check_all(), so that it overlaps with the shutdown of the brokers. The files must be complete."""
+    worker = ThreadPoolExecutor(1)
+    _begun[run] = worker.submit(_check_files, run)
+    worker.shutdown(wait=False)
+
+
+def check_all(run: Path) -> Checked:
+    return begun.result() if (begun := _begun.pop(run, None)) else _check_files(run)
+
+
+def _check_files(run: Path) -> Checked:
+    return {path.stem: check(path) for path in sorted((run / DIRECTORY).glob("*.jsonl"))}
 
 
 def check(path: Path) -> tuple[list[Finding], bool]:

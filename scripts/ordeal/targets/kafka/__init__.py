@@ -31,6 +31,7 @@ LIGHT_LOAD = ("-XX:TieredStopAtLevel=1",)  # the optimizing compiler would only 
 METADATA_NODES_MIN = {ZOOKEEPER: 1, KRAFT: 0}  # also the default
 RECOMMENDED_HEAP = ("-Xms1g", "-Xmx1g")  # that of kafka-server-start.sh; benchmarks use it
 STARTUP_FAILURE = "Fatal error during KafkaServer startup"  # with ZooKeeper, the port opens before the broker registers
+CLEAN_SHUTDOWN = ".kafka_cleanshutdown"  # a broker deletes this file when it starts
 SIGTERM_EXIT = 143  # how a JVM leaves that was asked to: an orderly stop
 
 
@@ -98,7 +99,7 @@ class KafkaBroker(Target):
         self._choose_mode(given.get("kafka_mode"))
         self._fit(terminal)
         self.patched = patched_build.apply(given["kafka_patch"], self.kafka) if given.get("kafka_patch") else None
-        known = set().union(*(build.names() for build in (*self.builds, self.patched) if build))
+        known = set().union(*(build.names() | build.release.internal_settings() for build in (*self.builds, self.patched) if build))
         if self.spec.situations:
             self.spec.settings = situation_settings.for_kafka(self.spec.settings, known)
         if self.spec.script and self.mode == ZOOKEEPER:
@@ -231,6 +232,11 @@ class KafkaBroker(Target):
             return {}
         second = {"upgraded to": f"{self.upgraded.version} on Java {self.upgraded.runtime.version}"} if self.upgraded else {}
         return {"kafka": self.kafka.version, "java": self.kafka.runtime.version} | second | (self.patched.versions() if self.patched else {})
+
+    def awaits_only_quorum(self, run: Path, node: int) -> bool:
+        """Whether a stopping node has closed its logs. The last leader of the quorum then waits 5 s for a successor that cannot come."""
+        directories = self.folder(run, node).glob("data*")
+        return not self.patched and all((one / CLEAN_SHUTDOWN).exists() for one in directories)  # an agent may write at exit
 
     def tidy(self, run: Path) -> None:
         super().tidy(run)

@@ -19,6 +19,12 @@ FAULTS_SINCE = {
     "quorum.voters": ("3.9", "AddRaftVoter"),
 }
 APIS_SINCE = {"ConsumerGroupHeartbeat": "3.7", "ShareGroupHeartbeat": "4.1"}
+# Kafka's list of its settings omits the internal ones.
+INTERNAL_SETTINGS_SINCE = {
+    "producer.id.expiration.check.interval.ms": "3.4",
+    "log.initial.task.delay.ms": "3.8",
+    "group.share.initialize.retry.interval.ms": "4.2",
+}
 
 
 def number(version: str) -> tuple[int, ...]:
@@ -80,6 +86,9 @@ class Release:
 
     def missing_apis(self) -> set[str]:
         return {api for api, line in APIS_SINCE.items() if not self.since(line)}
+
+    def internal_settings(self) -> set[str]:
+        return {name for name, line in INTERNAL_SETTINGS_SINCE.items() if self.since(line)}
 
     def why_no_exactly_once(self) -> str:
         return "" if self.since("2.5") else "Kafka before 2.5 does not fence transactional offset commits by group generation (KIP-447)"

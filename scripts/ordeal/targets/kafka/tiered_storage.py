@@ -34,7 +34,6 @@ def properties(plugin: Path, run: Path, brokers: int) -> dict[str, str]:
         "rsm.config.dir": str(run.resolve() / runs.REMOTE_DATA),
         "remote.log.metadata.manager.listener.name": "REPLICATION",
         "remote.log.manager.task.interval.ms": "500",
-        "log.initial.task.delay.ms": "1000",  # otherwise, retention rolls no segment for the first 30 s, and none is offloaded
         "rlmm.config.remote.log.metadata.topic.num.partitions": "3",
         "rlmm.config.remote.log.metadata.topic.replication.factor": str(min(3, brokers)),
         "rlmm.config.remote.log.metadata.topic.min.isr": str(min(2, brokers)),
