@@ -45,6 +45,7 @@ class Rounds:
         """Packets between the brokers are lost and verifications of transactions are late, so that messages overtake each other."""
         nodes = self._cluster.nodes
         loss = {"do": "net.loss", "on": hosts(nodes), "params": {"percent": 8, "listeners": ["replication"]}}
+        self.injector.await_heals()  # a late fetch of the previous round would delay the aborts that must overtake the verifications
         with self._faults(self._late("AddPartitionsToTxn", nodes, nodes, 700, reply=True), lingering=True):
             self._cluster.are_verifications_late = True
             self.wait(1.5)
