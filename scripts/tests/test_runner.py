@@ -13,7 +13,7 @@ import pytest
 from tree import ROOT
 
 from ordeal import capacity, cli, paths
-from ordeal.dev.testing import ctest, jobs, ledger, subjects, summary
+from ordeal.dev.testing import ctest, jobs, ledger, summary
 from ordeal.dev.testing.suites import LONG, Case, Result
 from ordeal.terminal import Terminal
 
@@ -198,9 +198,8 @@ def test_bad_usage(project, arguments):
     assert project.run(*arguments.split())[0] == 64
 
 
-def test_the_tables_of_subjects_and_optimization_levels_name_existing_files():
+def test_the_table_of_optimization_levels_names_existing_files():
     files = subprocess.check_output(["git", "ls-files"], cwd=ROOT, text=True).split(os.linesep)
-    prefixes = " ".join(subjects.SUBJECTS.values()).split()
     lists = re.search(r"set\(ORDEAL_SOURCES_.*?\n\n", (ROOT / "cmake" / "Optimization.cmake").read_text(), re.DOTALL)[0]
-    patterns = [*map(re.escape, prefixes), *(rf"{pattern}\.cpp$" for pattern in re.findall('"(.+?)"', lists))]
+    patterns = [rf"{pattern}\.cpp$" for pattern in re.findall('"(.+?)"', lists)]
     assert not [pattern for pattern in patterns if not any(map(re.compile(pattern).match, files))]

@@ -28,7 +28,7 @@ class Row(NamedTuple):
 
 class Ledger:
     def __init__(self, cases: Iterable[Case]):
-        self._subjects = subjects.fingerprints({case.file for case in cases})
+        self._subjects = subjects.Subjects().fingerprints({case.file for case in cases})
         self._rows = _read()
 
     def state(self, case: Case) -> str:

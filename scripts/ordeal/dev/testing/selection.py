@@ -59,19 +59,20 @@ class Chosen:
         return (*sorted(self.cases), *programs, *(["ordeal_doctest_main"] if RUNNER in self.files else []))
 
 
-def choose(names: Iterable[str], table: str, suites: Collection[str] = (), by_subject: bool = False) -> Chosen:
+def choose(names: Collection[str], table: str, suites: Collection[str] = (), by_subject: bool = False) -> Chosen:
     """Selects these suites and the tests for `names`, which are files and directories relative to the root.
 
     `table` is the text of tests.txt. `by_subject` adds the test files whose subject includes one of the names.
     """
     programs = {source: program for program, _, source in (line.partition(" ") for line in table.splitlines())}
     tests = sorted({*programs, *_python_tests()})
-    prefixes = {test: subjects.prefixes_of(test) for test in tests} if by_subject else {}
+    # Deriving every subject takes seconds, and a test file selects only itself.
+    prefixes = dict(zip(tests, map(subjects.Subjects().prefixes_of, tests), strict=True)) if by_subject and {*names} - {*tests} else {}
     chosen, selected = Chosen(), [test for test in tests if suite_of(test).name in suites]
     for name in names:
         found = _tests_for(name, tests)
         if name not in tests:
-            found = [*found, *(test for test, subject in prefixes.items() if f"{name}/".startswith(subject))]
+            found = [*found, *(test for test, subject in prefixes.items() if _overlaps(name, subject))]
         if not found:
             chosen.alone.append(name)
         selected += found
@@ -100,6 +101,10 @@ def named(arguments: Iterable[str]) -> list[str]:
             raise usage(f"{argument} is not in this checkout")
         out.append(str(path.relative_to(paths.ROOT)))
     return out
+
+
+def _overlaps(name: str, subject: tuple[str, ...]) -> bool:
+    return f"{name}/".startswith(subject) or any(prefix.startswith(f"{name}/") for prefix in subject)
 
 
 def _python_tests() -> list[str]:
