@@ -183,6 +183,17 @@ def test_long_tests_are_ordered_by_failure_change_and_age(project, monkeypatch):
     assert [past.fitting(queue, budget_s) for budget_s in (1, 150, 9999)] == [1, 2, 6]
 
 
+def test_the_list_of_long_tests_has_their_expected_time(project, monkeypatch):
+    """The light jobs all run beside the heavy one, two at a time. The test that runs alone has no recorded duration."""
+    monkeypatch.setattr(capacity, "cpus", lambda: 2)
+    marked = "@pytest.mark.long\n@pytest.mark.cpus({})\n@pytest.mark.parametrize('n', range({}))\ndef test_a(n): pass"
+    light, heavy = project.tests(marked.format(0.5, 3)), project.tests(marked.format(1.5, 1), "trials/kafka/test_b.py")
+    project.tests("@pytest.mark.long\ndef test_c(): pass", "trials/kafka/test_c.py")
+    durations = {f"{light}::test_a[{n}]": 100 for n in range(3)} | {f"{heavy}::test_a[0]": 250}
+    project.write(ledger.FILE, "".join(f"{name}\tpassed\t2026-01-01T00:00Z\t{took}\t0\n" for name, took in durations.items()))
+    assert "5 tests: about 5 min 10 s on 2 CPUs, or 10 min 10 s one after another; this assumes 60 s" in project.run("--long", "--list")[2]
+
+
 def test_concatenated_ledgers_merge_and_a_corrupt_line_is_named(project):
     case = Case(project.tests(TIERS) + "::test_long[0]")
     rows = [f"{case.id}\t{outcome}\t2026-01-0{day}T00:00Z\t1\t0" for outcome, day in (("failed", 2), ("passed", 1))]

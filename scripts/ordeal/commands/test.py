@@ -7,14 +7,14 @@ import sys
 import time
 import zlib
 
-from ordeal import paths
+from ordeal import capacity, paths
 from ordeal.arguments import seconds_of, shard_of
 from ordeal.cli import Parser
 from ordeal.dev.testing import ctest, jobs, ledger, selection
 from ordeal.dev.testing.suites import CI, DEFAULT, LONG, SUITES, TIERS, Case, Result, suite_of
 from ordeal.dev.testing.summary import Summary
 from ordeal.errors import usage
-from ordeal.terminal import Terminal, count
+from ordeal.terminal import Terminal, count, seconds
 from ordeal.toolchain import build
 
 SUITE_NAMES = [suite.name for suite in SUITES]
@@ -37,7 +37,7 @@ def parser() -> Parser:
     p.add_argument("--budget", metavar="T", help="with --long: start no test after this time, such as 20m")
     p.add_argument("--stale", action="store_true", help="with --long: leave out the tests that passed recently on unchanged code")
     p.add_argument("--shard", metavar="I/N", help="run only part I of N of the tests")
-    p.add_argument("--list", action="store_true", help="list the tests instead of running them")
+    p.add_argument("--list", action="store_true", help="list the tests instead of running them; with --long, also their expected time")
     p.add_argument("--junit", metavar="FILE", help="also write the results to this file, as JUnit XML")
     p.add_argument("--json", action="store_true", help="print the results as JSON")
     return p
@@ -63,7 +63,7 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
     else:  # trials take longest, and the many short unit tests fill the end
         queue = sorted(jobs.group(cases), key=lambda job: (job.alone, bool(job.cases[0].program), job.cpus))
     if arguments.list:
-        _list({case.id: past.state(case) if past else case.tier for job in queue for case in job.cases}, arguments.json, terminal)
+        _list(queue, past, arguments.json, terminal)
         return 0
     if past:
         _run_long(queue, past, budget_s, summary, terminal)
@@ -124,17 +124,25 @@ def _run_long(queue: list[jobs.Job], past: ledger.Ledger, budget_s: float | None
         summary.add(results)
 
     if budget_s is None:
-        return ctest.run(queue, terminal, record)
+        return ctest.run(ctest.heavy_first(queue), terminal, record)
     deadline = time.time() + budget_s
     while queue and (left_s := deadline - time.time()) > 0:
         size = past.fitting(queue, left_s)
-        ctest.run(queue[:size], terminal, record, deadline)
+        ctest.run(ctest.heavy_first(queue[:size]), terminal, record, deadline)
         queue = queue[size:]
 
 
-def _list(states: dict[str, str], as_json: bool, terminal: Terminal) -> None:
+def _list(queue: list[jobs.Job], past: ledger.Ledger | None, as_json: bool, terminal: Terminal) -> None:
+    states = {case.id: past.state(case) if past else case.tier for job in queue for case in job.cases}
+    total, expected = count(len(states), "test"), {}
+    if past:
+        wall_s, sum_s = ctest.expected_s(ctest.heavy_first(queue), past.duration_s), sum(map(past.duration_s, queue))
+        expected = {"expected_seconds": wall_s}
+        total += f": about {seconds(wall_s)} on {count(capacity.cpus(), 'CPU')}, or {seconds(sum_s)} one after another"
+        if never := list(states.values()).count(ledger.NEVER):
+            total += f"; this assumes {ledger.UNKNOWN_S} s per test that has never run ({never})"
     if as_json:
-        print(json.dumps({"exit": 0, "tests": [{"id": name, "state": state} for name, state in states.items()]}))
+        print(json.dumps({"exit": 0, "tests": [{"id": name, "state": state} for name, state in states.items()]} | expected))
     else:
         terminal.lines(f"{state:<9} {name}" for name, state in states.items())
-    terminal.line(count(len(states), "test"))
+    terminal.line(total)

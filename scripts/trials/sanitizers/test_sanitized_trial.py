@@ -12,6 +12,7 @@ REPORT = re.compile(r"(WARNING|ERROR|FATAL): \w+Sanitizer|runtime error:")
 
 
 @pytest.mark.long
+@pytest.mark.alone
 @pytest.mark.timeout(3600)
 @pytest.mark.parametrize("preset", ["asan", "tsan"])
 def test_brokers_survive_faults_without_a_report(preset, tmp_path):

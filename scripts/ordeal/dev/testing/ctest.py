@@ -1,5 +1,6 @@
 """Runs jobs in one CTest queue. CTest packs them by their CPU weights, and kills the process tree of a job that times out."""
 
+import heapq
 import math
 import re
 import shutil
@@ -28,7 +29,7 @@ _ENDED = re.compile(r"Test +#\d+: job(\d+) [. *]*(.*?) *[\d.]+ sec")
 
 def run(jobs: Sequence[Job], terminal: Terminal, on_results: Callable[[list[Result]], None], deadline: float = 0) -> None:
     """Starts the jobs in their order, as far as they fit. No job starts after `deadline`, a Unix time. Nothing is retried."""
-    directory, slots = Path(tempfile.mkdtemp(prefix="pytest-")), int(capacity.cpus() * SLOTS_PER_CPU * OVERCOMMIT)
+    directory, slots = Path(tempfile.mkdtemp(prefix="pytest-")), _all_slots()
     entries = [_entry(job, number, len(jobs) - number, slots, directory, deadline) for number, job in enumerate(jobs)]
     (directory / "CTestTestfile.cmake").write_text("".join(entries))
     waiting, failed, output = dict(enumerate(jobs)), False, ""
@@ -61,13 +62,42 @@ def run(jobs: Sequence[Job], terminal: Terminal, on_results: Callable[[list[Resu
         raise OrdealError(f"CTest reported no result for {next(iter(waiting.values())).name}", detail=output[-4000:])
 
 
+def heavy_first(jobs: Sequence[Job]) -> list[Job]:
+    """A job that needs several CPUs fits only while few others run. If light jobs came first, none would be left to run beside it."""
+    return sorted(jobs, key=lambda job: job.alone or job.cpus <= 1)
+
+
+def expected_s(jobs: Sequence[Job], duration_s: Callable[[Job], float]) -> float:
+    """Returns how long `run` takes if each job takes its duration, whatever runs beside it."""
+    free = slots = _all_slots()
+    now_s, waiting = 0.0, list(jobs)
+    running: list[tuple[float, int]] = []  # when each job ends, and its slots
+    while waiting or running:
+        if job := next((job for job in waiting if _slots_of(job, slots) <= free), None):
+            waiting.remove(job)
+            free -= _slots_of(job, slots)
+            heapq.heappush(running, (now_s + duration_s(job), _slots_of(job, slots)))
+        else:
+            now_s, released = heapq.heappop(running)
+            free += released
+    return now_s
+
+
+def _all_slots() -> int:
+    return int(capacity.cpus() * SLOTS_PER_CPU * OVERCOMMIT)
+
+
+def _slots_of(job: Job, slots: int) -> int:
+    return slots if job.alone else min(slots, math.ceil(job.cpus * SLOTS_PER_CPU))
+
+
 def _entry(job: Job, number: int, priority: int, slots: int, directory: Path, deadline: float) -> str:
     own = directory / str(number)
     # Jobs that compute yield to trials, whose timeouts run in real time.
     niceness = ["nice"] if job.cpus >= 1 and not job.alone else []
     command = ["sh", "-c", WRAPPER, own / OUTPUT, math.ceil(deadline), *SESSION, *niceness, *job.prepare(own)]
     properties = {
-        "PROCESSORS": slots if job.alone else min(slots, math.ceil(job.cpus * SLOTS_PER_CPU)),
+        "PROCESSORS": _slots_of(job, slots),
         "COST": priority,
         "TIMEOUT": job.timeout_s,
         "SKIP_RETURN_CODE": TOO_LATE,

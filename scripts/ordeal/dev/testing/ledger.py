@@ -47,12 +47,14 @@ class Ledger:
 
         return sorted(jobs, key=lambda job: (min(map(key, job.cases)), job.alone))
 
+    def duration_s(self, job: Job) -> int:
+        return sum(self._rows[case.id].seconds if case.id in self._rows else UNKNOWN_S for case in job.cases)
+
     def fitting(self, jobs: Sequence[Job], budget_s: float) -> int:
         """Returns how many of the first jobs are expected to use up the budget, which is at least one."""
         cpus = capacity.cpus()
         for number, job in enumerate(jobs, 1):
-            duration = sum(self._rows[case.id].seconds if case.id in self._rows else UNKNOWN_S for case in job.cases)
-            budget_s -= duration * (1 if job.alone else min(1, job.cpus / cpus))
+            budget_s -= self.duration_s(job) * (1 if job.alone else min(1, job.cpus / cpus))
             if budget_s <= 0:
                 return number
         return len(jobs)

@@ -56,7 +56,7 @@ def _case_of(item: pytest.Function) -> Case:
         tier,
         timeout_s=marks.get("timeout", [TIMEOUT_S[tier]])[0],
         cpus=marks.get("cpus", [max(suite.cpus, LONG_CPUS) if tier == LONG else suite.cpus])[0],
-        alone=suite.alone or "alone" in marks or (tier != DEFAULT and "kafka" in parameters.values()),
+        alone=(suite.alone and "cpus" not in marks) or "alone" in marks or (tier != DEFAULT and "kafka" in parameters.values()),
         slow="slow" in marks,
         shares_setup=any(fixture.scope != "function" and fixture.baseid for fixture in fixtures),
     )

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 DEFAULT, CI, LONG = TIERS = ("default", "ci", "long")
 PASSED, FAILED, SKIPPED = OUTCOMES = ("passed", "failed", "skipped")
 TIMEOUT_S = {DEFAULT: 300, CI: 600, LONG: 1800}  # per test, unless it has a `timeout` marker
-LONG_CPUS = 0.9  # the least default weight of a long test, because long trials run at full rates and with JVMs
+LONG_CPUS = 0.9  # the least weight of a long test without a `cpus` marker, because it may run at full rates and with JVMs
 
 
 @dataclass(frozen=True)
@@ -14,7 +14,7 @@ class Suite:
     directory: str
     cpus: float  # what a typical test keeps busy, unless it has a `cpus` marker
     description: str
-    alone: bool = False
+    alone: bool = False  # unless a test has a `cpus` marker
 
 
 UNIT = Suite("unit", "", 1, "C++ unit tests")
@@ -23,7 +23,7 @@ SUITES = (
     Suite("harness", "scripts/tests", 1, "Python: include graph, command line, reports, documents"),
     Suite("browser", "scripts/tests/browser", 1, "the report in headless Chromium"),
     Suite("fuzz", "scripts/trials/fuzz", 1, "the libFuzzer targets"),
-    Suite("sanitizers", "scripts/trials/sanitizers", 1, "unit tests and trials under ASan, UBSan and TSan", alone=True),
+    Suite("sanitizers", "scripts/trials/sanitizers", 1, "unit tests and trials under ASan, UBSan and TSan"),
     Suite("nemesis", "faults/real/nemesis_tests", 0.5, "the fault injector on real namespaces"),
     Suite("sim", "scripts/trials/sim", 1, "simulation: seeds, digests, replay, shrinking, known bugs"),
     Suite("conform", "scripts/trials/conform", 0.5, "the broker's responses compared with Apache Kafka's"),
