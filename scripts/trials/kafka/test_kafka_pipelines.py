@@ -4,6 +4,7 @@ import pipelines
 import pytest
 from harness import ordeal, told
 
+pytestmark = pytest.mark.cpus(1.5)
 KAFKA = ("--target", "kafka", "--set", "broker.session.timeout.ms=3000", "--set", "broker.heartbeat.interval.ms=500", "--rate", "300")
 
 

@@ -3,6 +3,8 @@
 import planted
 import pytest
 
+pytestmark = pytest.mark.cpus(1.5)
+
 
 @pytest.mark.long
 @pytest.mark.parametrize(("workload", "client"), planted.MATRIX)

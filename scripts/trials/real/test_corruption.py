@@ -6,6 +6,8 @@ from harness import ROOT, ordeal, row, told, until, verdict
 
 from ordeal.kafka import admin
 
+pytestmark = pytest.mark.cpus(0.5)
+
 
 def test_a_batch_that_was_just_verified_is_verified_again_after_its_file_changes(tmp_path):
     cluster = Cluster(tmp_path, nodes=1).start()

@@ -10,7 +10,7 @@ from user_clusters import LIGHT, healed, one_after_another, write_plan
 
 from ordeal import Broker
 
-pytestmark = pytest.mark.usefixtures("built")
+pytestmark = [pytest.mark.usefixtures("built"), pytest.mark.cpus(0.5)]
 
 
 def external(broker):

@@ -7,6 +7,8 @@ import apps
 import pytest
 from harness import command, environment, events, ordeal, told
 
+pytestmark = pytest.mark.cpus(0.5)
+
 
 def test_doctor_is_ready_without_the_bridge_family(tmp_path):
     done = ordeal(tmp_path, "doctor", ORDEAL_FIREWALL="hosts")

@@ -12,7 +12,7 @@ from harness import ordeal, told
 
 from ordeal.validation.corpus_real import PLANS
 
-pytestmark = pytest.mark.long
+pytestmark = [pytest.mark.long, pytest.mark.cpus(0.5)]
 
 
 # One of each kind; all of them take half an hour: ./ordeal corpus --real.

@@ -11,6 +11,7 @@ import apps
 import pytest
 from harness import events, ordeal, processes_of, row, start, told, until, until_driving, verdict
 
+pytestmark = pytest.mark.cpus(0.5)
 ALL_LOSE_POWER = "{time: 5s, workload: {name: log, rate: 500}, steps: [{when: 2s, do: node.power_cut, on: all, hold: 0s, required: true}]}"
 TARGET = """
 from ordeal.targets.ordeal import OrdealBroker

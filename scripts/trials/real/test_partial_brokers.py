@@ -15,6 +15,7 @@ from ordeal.commands.conform import UNSUPPORTED_VERSION
 from ordeal.kafka import codec
 from ordeal.targets import capabilities
 
+pytestmark = pytest.mark.cpus(0.5)
 SUPPORTED = {"ApiVersions", "Metadata", "Produce", "Fetch", "ListOffsets", "CreateTopics", "DeleteTopics", "OffsetForLeaderEpoch"}
 OPTIONAL = ("OffsetForLeaderEpoch", "DescribeConfigs", "DescribeGroups", "DescribeQuorum", "DescribeCluster", "DescribeProducers")
 ALONE = ("--rf", "1", "--min-isr", "1", "--plan", "none", "--time", "2s", "--rate", "300")

@@ -4,6 +4,7 @@ import pipelines
 import pytest
 from harness import UNTIL_CHECKED, ordeal, row, told, verdict
 
+pytestmark = pytest.mark.cpus(0.5)
 QUICK = ("--rate", "300")
 
 

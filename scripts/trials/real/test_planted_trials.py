@@ -9,7 +9,7 @@ from harness import ROOT, ordeal, told
 
 from ordeal.config import workloads
 
-pytestmark = pytest.mark.long
+pytestmark = [pytest.mark.long, pytest.mark.cpus(0.5)]
 EACH_CLIENT = pytest.mark.parametrize(("workload", "client"), planted.MATRIX)
 
 

@@ -6,6 +6,7 @@ import json
 import pytest
 from harness import events, ordeal, told, verdict
 
+pytestmark = pytest.mark.cpus(0.5)
 LATE = ("run", "--plan", "late-end", "--time", "18s", "--seed", "7")
 
 

@@ -15,7 +15,7 @@ from user_clusters import healed, write_plan
 from ordeal import Broker, paths
 from ordeal.kafka import admin
 
-pytestmark = pytest.mark.usefixtures("built")
+pytestmark = [pytest.mark.usefixtures("built"), pytest.mark.cpus(0.5)]
 
 
 def passes(runs, *arguments):

@@ -3,7 +3,7 @@
 import pytest
 from harness import ordeal, row, told, verdict
 
-pytestmark = pytest.mark.long
+pytestmark = [pytest.mark.long, pytest.mark.cpus(0.5)]
 CLIENTS = ("java", "python", "native")
 
 

@@ -10,7 +10,7 @@ from user_clusters import LIGHT, LINK_FAULTS, PROCESS_FAULTS, Hosts, healed, kil
 from ordeal.targets.disturbed.agent.nodes import Failure
 from ordeal.targets.disturbed.agent.startup import check_start
 
-pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="the hosts' network namespaces need root")
+pytestmark = [pytest.mark.skipif(os.geteuid() != 0, reason="the hosts' network namespaces need root"), pytest.mark.cpus(0.5)]
 needs_sshd = pytest.mark.skipif(not os.path.exists("/usr/sbin/sshd"), reason="sshd is not installed (openssh-server)")
 
 
@@ -152,6 +152,7 @@ def test_a_shutdown_that_outlasts_its_timeout_ends_in_a_kill_and_a_start(hosts, 
 
 
 @pytest.mark.long
+@pytest.mark.cpus(0.1)
 def test_a_broker_that_stays_down_is_reported_first_and_no_other_is_killed(tmp_path_factory, tmp_path):
     with contextlib.closing(Hosts(tmp_path_factory.mktemp("down"))) as hosts:
         steps = [{"when": f"{1 + 8 * node}s", "do": "proc.kill", "on": f"n{node}", "hold": "100ms"} for node in (0, 1)]
@@ -161,6 +162,7 @@ def test_a_broker_that_stays_down_is_reported_first_and_no_other_is_killed(tmp_p
 
 
 @pytest.mark.long
+@pytest.mark.cpus(0.1)
 def test_a_cluster_that_was_not_restored_gets_no_further_trial(tmp_path_factory, tmp_path):
     with contextlib.closing(Hosts(tmp_path_factory.mktemp("down"))) as hosts:
         plan = write_plan(tmp_path, [{"when": "1s", "do": "proc.kill", "on": "n1", "hold": "100ms"}])
