@@ -152,7 +152,7 @@ def test_a_shutdown_that_outlasts_its_timeout_ends_in_a_kill_and_a_start(hosts, 
 
 
 @pytest.mark.long
-@pytest.mark.cpus(0.1)
+@pytest.mark.cpus(0.2)
 def test_a_broker_that_stays_down_is_reported_first_and_no_other_is_killed(tmp_path_factory, tmp_path):
     with contextlib.closing(Hosts(tmp_path_factory.mktemp("down"))) as hosts:
         steps = [{"when": f"{1 + 8 * node}s", "do": "proc.kill", "on": f"n{node}", "hold": "100ms"} for node in (0, 1)]
@@ -162,7 +162,7 @@ def test_a_broker_that_stays_down_is_reported_first_and_no_other_is_killed(tmp_p
 
 
 @pytest.mark.long
-@pytest.mark.cpus(0.1)
+@pytest.mark.cpus(0.2)
 def test_a_cluster_that_was_not_restored_gets_no_further_trial(tmp_path_factory, tmp_path):
     with contextlib.closing(Hosts(tmp_path_factory.mktemp("down"))) as hosts:
         plan = write_plan(tmp_path, [{"when": "1s", "do": "proc.kill", "on": "n1", "hold": "100ms"}])
