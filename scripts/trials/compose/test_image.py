@@ -15,7 +15,7 @@ from harness import ROOT, told, until
 
 from ordeal.bench import abilities
 from ordeal.kafka import admin
-from ordeal.targets.kafka.kafka_files import PLUGIN
+from ordeal.targets.kafka.maven import PLUGIN
 
 pytestmark = pytest.mark.long
 NAME = f"ordeal-test-{os.getpid()}"  # the name of the image, the network and the container

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from ordeal.errors import HARNESS, OrdealError
 from ordeal.locks import locked
-from ordeal.targets.kafka import kafka_files
+from ordeal.targets.kafka import kafka_files, maven
 from ordeal.terminal import Terminal
 
 FETCH_S = 900
@@ -54,7 +54,7 @@ def _fetched(kafka: kafka_files.Kafka) -> Path:
             raise OrdealError(f"Apache Kafka's tools {kafka.version} are fetched by Maven, and mvn is not here", "apt-get install -y maven")
         fresh = kafka.cache / "tools.new"
         shutil.rmtree(fresh, ignore_errors=True)
-        done = subprocess.run(["mvn", "-B", "-f", str(kafka_files.FILES / "pom.xml"), "-Ptools", f"{kafka_files.PLUGIN}:copy-dependencies",
+        done = subprocess.run(["mvn", "-B", "-f", str(kafka_files.FILES / "pom.xml"), "-Ptools", f"{maven.PLUGIN}:copy-dependencies",
                                f"-Dkafka.version={kafka.version}", f"-DoutputDirectory={fresh}", "-DincludeArtifactIds=kafka-tools"],
                               capture_output=True, text=True, timeout=FETCH_S)
         if not (fresh / jar.name).is_file():
