@@ -70,15 +70,13 @@ nav:
   - Formats:
       - formats/plan.md
       - formats/scenario.md
-      - formats/operations.md
-      - formats/adapter.md
-      - formats/verdict.md
-      - formats/trial.md
       - formats/workload.md
-      - formats/history.md
-      - formats/nemesis.md
+      - formats/trial.md
+      - formats/verdict.md
       - formats/sim.md
-      - formats/app.md
+      - formats/operations.md
+      - formats/history.md
+      - formats/adapter.md
   - Broker:
       - broker/settings.md
       - broker/security.md
@@ -106,5 +104,7 @@ nav:
       - internals/architecture.md
       - internals/broker-design.md
       - internals/checker.md
+      - internals/nemesis.md
+      - internals/formats.md
       - internals/contributing.md
       - internals/testing.md

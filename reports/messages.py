@@ -1,6 +1,6 @@
 """What went over the network around a violation, as data for the lane diagram (assets/messages.js): lanes, messages, marks.
 
-Only simulated worlds have messages.jsonl (docs/formats/sim.md). Times become microseconds since the first message, names
+Only simulated worlds have messages.jsonl (docs/internals/formats.md). Times become microseconds since the first message, names
 become indices: tens of thousands of messages fit a page that opens at once.
 """
 

@@ -94,7 +94,7 @@ class Case:
 def to_step(row: Any, about: str, version: int, where: str) -> Step:
     """`version` applies to the API under test. Other APIs use their newest version unless the step names one."""
     if not isinstance(row, dict):
-        raise usage(f"{where}: '{row}' is not a step", "docs/broker/differences.md describes the format")
+        raise usage(f"{where}: '{row}' is not a step", "docs/internals/formats.md describes the format")
     heads = [key for key in row if key in VERBS or key not in OPTIONS]
     if len(heads) != 1 or not isinstance(heads[0], str):
         raise usage(

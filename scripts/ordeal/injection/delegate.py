@@ -1,4 +1,4 @@
-"""Runs the faults that the nemesis delegates, each on a thread of its own, and reports their outcome (docs/formats/nemesis.md)."""
+"""Runs the faults that the nemesis delegates, each on a thread of its own, and reports their outcome (docs/internals/nemesis.md)."""
 
 import contextlib
 import threading

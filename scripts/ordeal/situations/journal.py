@@ -1,4 +1,4 @@
-"""Writes and reads the file with the outcomes of a trial's situations (docs/formats/trial.md)."""
+"""Writes and reads the file with the outcomes of a trial's situations (docs/internals/formats.md)."""
 
 import dataclasses
 import json

@@ -138,7 +138,7 @@ class Target:
         return []
 
     def node(self, run: Path, node: int) -> dict:
-        """The words of the nemesis's `spawn` for a node (docs/formats/nemesis.md)."""
+        """The words of the nemesis's `spawn` for a node (docs/internals/nemesis.md)."""
         raise NotImplementedError
 
     def versions(self) -> dict:

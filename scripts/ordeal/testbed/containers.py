@@ -2,7 +2,7 @@
 
 A host is two containers. The first only waits (`cat`) and holds a network namespace without a network (`network: none`), into
 which the nemesis adds a link to its bridge, so that the same firewall table partitions containers and processes alike. The second is
-the program, in the namespaces of the first; kills, pauses and restarts act on what runs there (docs/formats/nemesis.md, launcher).
+the program, in the namespaces of the first; kills, pauses and restarts act on what runs there (docs/internals/nemesis.md, launcher).
 Both share a PID namespace, so if the harness dies for any reason, the first one's input closes and all processes of the host end.
 """
 

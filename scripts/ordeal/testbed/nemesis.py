@@ -1,4 +1,4 @@
-"""Talks to ordeal-nemesis over its stdin and stdout (docs/formats/nemesis.md).
+"""Talks to ordeal-nemesis over its stdin and stdout (docs/internals/nemesis.md).
 
 The nemesis is the parent of every broker and client and owns the network; this side only asks. It runs in a session of
 its own, so that Ctrl-C in the terminal reaches us first; when we die, however we die, the end of its input makes it

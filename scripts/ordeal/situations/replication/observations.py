@@ -1,4 +1,4 @@
-"""Stores what the replication walk observes, and checks it again (docs/formats/trial.md)."""
+"""Stores what the replication walk observes, and checks it again (docs/internals/formats.md)."""
 
 import json
 from collections.abc import Sequence

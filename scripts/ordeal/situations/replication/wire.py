@@ -1,4 +1,4 @@
-"""Checks the replication of one partition by the fetches that the proxy records (docs/formats/nemesis.md, `fetches.tap`).
+"""Checks the replication of one partition by the fetches that the proxy records (docs/internals/nemesis.md, `fetches.tap`).
 
 The proxy records a message before it forwards it. If a client has seen an effect, every message that caused it is therefore in the file.
 """

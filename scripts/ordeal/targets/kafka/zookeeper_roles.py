@@ -40,7 +40,7 @@ class Roles:
         return kafka_metadata.of_topics(rows, self._traced)
 
     def state(self) -> dict[str, Row]:
-        """Returns the cluster as the functions of scripts see it (docs/formats/nemesis.md)."""
+        """Returns the cluster as the functions of scripts see it (docs/internals/nemesis.md)."""
         return {"node": {"unfenced": sorted(self.brokers)}} | {
             f"{topic.decode()}/{number}": {"leader": max(p.leader, 0), "epoch": p.leader_epoch, "replicas": p.replicas, "isr": p.isr}
             for (topic, number), p in self._image.partitions.items()
