@@ -1,6 +1,6 @@
 // Appends the changes of some JSON objects to a file, for a script that waits for conditions.
 //
-// docs/formats/nemesis.md describes the format. Writes block the caller's thread, so this is only for trials.
+// docs/internals/nemesis.md describes the format. Writes block the caller's thread, so this is only for trials.
 #pragma once
 
 #include <fstream>

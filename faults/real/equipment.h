@@ -21,7 +21,7 @@ struct ClientChannel {
 
 class Equipment {
  public:
-  // `setup` is the command of that name (docs/formats/nemesis.md). A facility that it gives no hosts stays absent.
+  // `setup` is the command of that name (docs/internals/nemesis.md). A facility that it gives no hosts stays absent.
   Status install(plan::Facility facility, const nlohmann::json& setup, const Switch& network);
   [[nodiscard]] bool has(plan::Facility facility) const;
   [[nodiscard]] nlohmann::json techniques() const;  // for the report

@@ -45,7 +45,7 @@ class Fault {
   [[nodiscard]] virtual std::string why_superseded(const plan::Resolution& /*targets*/) const { return {}; }
   virtual void on_message(const nlohmann::json& /*event*/) {}  // of the message proxy
 
-  // For a fault that the controlling program injects, at least in part (docs/formats/nemesis.md). That program acts
+  // For a fault that the controlling program injects, at least in part (docs/internals/nemesis.md). That program acts
   // before begin() and after heal().
   void delegate();
   void on_report(const Report& report);

@@ -1,4 +1,4 @@
-// The control loop: reads commands, answers them, follows traces, runs plans. docs/formats/nemesis.md is its contract.
+// The control loop: reads commands, answers them, follows traces, runs plans. See docs/internals/nemesis.md.
 //
 // Commands are dispatched by name to one member function each; those that take time answer later from a callback.
 #pragma once

@@ -51,7 +51,7 @@ class Stage : public Sight {
   virtual Status heal_all(const std::vector<Fault>& of_links_and_disks) = 0;
   virtual Status start(NodeId node) = 0;  // starts a node that is down, which ends the faults that took it down
 
-  // Sends a step, with its expressions evaluated, to a client or the controller (docs/formats/nemesis.md, "Orders").
+  // Sends a step, with its expressions evaluated, to a client or the controller (docs/internals/nemesis.md, "Orders").
   // With `wait`, it returns after the response. For a client of the script, it only waits until the client has accepted
   // the order.
   virtual Status order(const nlohmann::json& order) = 0;

@@ -1,7 +1,7 @@
 // Records every batch of every topic as raw JSON lines, including markers, aborted records and committed offsets.
 //
 // Records are written for the configured topics and the coordinators' internal topics. For other topics, only the
-// existence of records is noted. docs/formats/app.md describes the format.
+// existence of records is noted. docs/internals/formats.md describes the format.
 #pragma once
 
 #include <atomic>

@@ -1,4 +1,4 @@
-// Sends administrative requests through a program on the harness host (docs/formats/nemesis.md).
+// Sends administrative requests through a program on the harness host (docs/internals/nemesis.md).
 #pragma once
 
 #include "faults/real/world.h"

@@ -1,7 +1,7 @@
 // The process that stands in front of the brokers: takes the connections that were meant for them and carries them on,
 // message by message, under the rules it is told.
 //
-// Commands and events are JSON objects, one per packet of a socket pair. docs/formats/nemesis.md lists them.
+// Commands and events are JSON objects, one per packet of a socket pair. docs/internals/nemesis.md lists them.
 #pragma once
 
 #include <map>

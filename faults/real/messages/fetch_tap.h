@@ -1,4 +1,4 @@
-// Records the Fetch requests and responses with which brokers replicate one topic (docs/formats/nemesis.md).
+// Records the Fetch requests and responses with which brokers replicate one topic (docs/internals/nemesis.md).
 #pragma once
 
 #include <array>

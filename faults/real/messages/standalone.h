@@ -1,4 +1,4 @@
-// The message proxy without a nemesis, for the test broker. It needs no privileges (docs/formats/nemesis.md).
+// The message proxy without a nemesis, for the test broker. It needs no privileges (docs/internals/nemesis.md).
 #pragma once
 
 #include <string_view>

@@ -1,4 +1,4 @@
-// Executes the orders of a script on one real client host, and reports its progress (docs/formats/nemesis.md).
+// Executes the orders of a script on one real client host, and reports its progress (docs/internals/nemesis.md).
 #pragma once
 
 #include "broker/real/state_file.h"
