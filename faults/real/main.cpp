@@ -22,7 +22,7 @@ using namespace ordeal;
 constexpr int kFailed = 3;
 constexpr int kUsage = 64;
 constexpr const char* kHelp =
-    R"(ordeal-nemesis                      read JSON commands on stdin and respond on stdout (docs/formats/nemesis.md)
+    R"(ordeal-nemesis                      read JSON commands on stdin and respond on stdout (docs/internals/nemesis.md)
 ordeal-nemesis --loopback           do the same without namespaces or privileges
 ordeal-nemesis --doctor [--json]    check what this machine supports, and the consequence of each missing feature
 ordeal-nemesis --verbs              list the faults that can be injected into real processes

@@ -31,6 +31,26 @@ def test_a_stall_that_a_restart_has_ended_belongs_to_the_step_in_which_it_began(
 
 
 @pytest.mark.parametrize(
+    ("last", "is_named"),
+    [
+        ({}, True),
+        ({"request": ""}, False),
+        ({"request": "JoinGroup"}, False),
+        ({"request_ms": 60_000}, False),
+        ({"fetch_ms": 60_000}, False),
+        ({"heartbeat_ms": 60_000}, False),
+    ],
+)
+def test_an_absent_instance_has_stopped_consuming_if_it_has_not_tried_to_rejoin(last, is_named):
+    recording = Recording(2)
+    recording.output(0, 1)
+    recording.commit(2)
+    absence = Absence(1, "billing", 0, 1, 2000, 68_000)
+    found = explanation(recording.assess("at-least-once", absences=[absence], last_activities=[ACTIVITY._replace(**last)]))
+    assert "no longer a member" in found and ("Cause: instance 1 has stopped consuming" in found) == is_named
+
+
+@pytest.mark.parametrize(
     ("calm", "verdict", "shown"),
     [
         (Calm(1, 5, True, False, ()), "pass", "upheld"),

@@ -83,10 +83,10 @@ class Copies:
             if process.returncode != 0:
                 failure = f"copy {copy} failed: {board.errors.get(copy, f'it exited with code {process.returncode}')} (see {log})"
                 (evidence.doubts if has_steps else evidence.notes).append(failure)
-            elif has_steps:
-                evidence.copies.append(copy)
-            else:
+            elif copy in board.withdrawn:
                 shutil.rmtree(self._run / stored.directory_of(copy))
+            else:
+                evidence.copies.append(copy)
         if sign := self._common_failure() or self._changed_file():
             evidence.sharing = Sharing(sign, self._started_ms)
         first.store([run for copy, run in board.runs if copy in evidence.copies])

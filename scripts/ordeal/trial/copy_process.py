@@ -7,7 +7,7 @@ import signal
 import sys
 import threading
 
-from ordeal.app.running.copy_phases import CopyPhases, NoStepLeft
+from ordeal.app.running.copy_phases import CopyPhases, Withdrawn
 from ordeal.app.running.step_board import Board
 from ordeal.errors import HARNESS, OrdealError
 from ordeal.terminal import Terminal
@@ -29,7 +29,7 @@ def main() -> int:
         trial = Trial(spec, Terminal(), functools.partial(CopyPhases, inferred, copy))
         phases = trial.app
         trial.record()
-    except NoStepLeft:
+    except Withdrawn:
         pass
     except OrdealError as error:
         print(error.message, error.detail, sep="\n")

@@ -1,4 +1,4 @@
-"""Writes trial.json: what the trial was, for the checker and the last section of the report (docs/formats/trial.md)."""
+"""Writes trial.json: what the trial was, for the checker and the last section of the report (docs/internals/formats.md)."""
 
 import dataclasses
 import json

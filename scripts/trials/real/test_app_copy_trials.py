@@ -100,3 +100,15 @@ def test_fail_fast_ends_the_steps_at_the_first_violation(tmp_path):
     done = ordeal(tmp_path, "run", "--app", app, "--promise", "at-least-once", "--fail-fast", timeout_s=600)
     assert done.returncode == 1 and "lost, seen after the step" in done.stdout, told(done)
     assert any("--fail-fast" in row["outcome"] for row in verdict(tmp_path)["app_steps"])
+
+
+@pytest.mark.long
+def test_fail_fast_does_not_wait_for_a_copy_without_an_alarm(tmp_path):
+    """The second copy stays in its step, because its instances do not come back from a kill."""
+    once = f"""sh -c 'mkdir "$ORDEAL_STATE_DIR/started" || exec sleep 600; exec "$@"' - {apps.python("loop.py")}"""
+    options = arguments(apps.python("loop.py", "--commit-first"), once, "Produce:kill-before,OffsetCommit:kill-before")
+    done = ordeal(tmp_path, *options, "--app-instances", "1", "--fail-fast", timeout_s=600)
+    assert done.returncode == 1 and "lost, seen after the step" in done.stdout, told(done)
+    outcomes = [row["outcome"] for row in verdict(tmp_path)["app_steps"] if not row["reached"]]
+    assert outcomes == ["not reached: --fail-fast ended the steps"] and not (tmp_path / "latest/app/copies/2").exists()
+    assert '"copy": 2, "claim"' in (tmp_path / "latest/app/steps.jsonl").read_text()

@@ -17,6 +17,7 @@ from ordeal.app.recorded.transactions import UNIDENTIFIED
 from ordeal.terminal import count
 
 SLACK_MS = 2000  # how long before or after a record an instance may have been working on it
+JOINING = ("JoinGroup", "SyncGroup")  # a member may be waiting for the response to its last such request
 RESUMED_MS = 10_000  # how long a resumed instance may take to finish the transaction that it was in
 PATTERN = 3  # fewer occurrences than this may be coincidence
 # The kinds of disruption that stop an instance; "" is an unexpected exit.
@@ -178,6 +179,17 @@ class Causes:
     def of_stall(self, finding: Finding) -> str:
         assert finding.stall
         return self._poison_before(finding) or self._abandoned(finding.input, finding.stall)
+
+    def of_absence(self, finding: Finding) -> str:
+        """Recognizes an instance that has not tried to rejoin. That takes a JoinGroup, or a heartbeat with KIP-848."""
+        assert finding.absence and finding.stall
+        absence = finding.absence
+        for one in (one for one in finding.stall.activities if one.instance == absence.instance and one.request):
+            last_ms = max(one.request_ms, one.fetch_ms, one.heartbeat_ms)
+            if last_ms < absence.to_ms - RESUMED_MS and not (absence.relapses or one.request in JOINING):
+                since = self.disruptions.moment(self.evidence.monotonic_ns(last_ms))
+                return f"instance {one.instance} has stopped consuming: it has sent no Fetch, heartbeat or JoinGroup since {since}"
+        return ""
 
     def _abandoned(self, waiting: Input, stall: Stall) -> str:
         """Recognizes an owner that goes on with its other partitions, or of which only the client's own threads are active."""

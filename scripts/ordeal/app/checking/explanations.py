@@ -159,7 +159,7 @@ class Explainer:
             state = f"has only {one.members} of its {one.members_before} members in" if one.members else "is no longer a member of"
             what = f"instance {one.instance} is running, but {state} the group {one.group}."
             what += f" The cluster was healthy, and it did not rejoin within {took}."
-        return Explanation(what, notes=self._of_stall(finding.stall, one.instance))
+        return Explanation(what, self.causes.of_absence(finding), self._of_stall(finding.stall, one.instance))
 
     def diverted(self, finding: Finding) -> Explanation:
         in_step = self.evidence.diversion_at(finding.input.time_ms)

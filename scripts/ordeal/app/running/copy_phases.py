@@ -38,8 +38,8 @@ class Inferred:
         return cls(App.of(asdict(first.app)), first.warm_rate, first.warmup.outputs, *inferred, first.board.steps, first.board.file)
 
 
-class NoStepLeft(Exception):
-    """The other copies have taken all steps, so there is nothing to check."""
+class Withdrawn(Exception):
+    """The other copies have taken all steps, or one of them has ended the steps with its alarm."""
 
 
 class _LaterWarmup(Warmup):
@@ -81,6 +81,8 @@ class CopyPhases(AppPhases):
         self.is_warm = True
 
     def end(self, unhealthy: str) -> None:
-        if self.board.copy not in self.board.claims.values():
-            raise NoStepLeft
+        board = self.board
+        if board.copy not in board.claims.values() or (self.spec.fail_fast and board.alarm and board.alarm_copy != board.copy):
+            board.withdraw()
+            raise Withdrawn
         super().end(unhealthy)

@@ -18,7 +18,8 @@ class Board:
         self.steps: list[Step] = []  # in the order in which they are claimed
         self.claims: dict[str, int] = {}  # the copy that runs each step
         self.runs: list[tuple[int, StepRun]] = []
-        self.alarm = ""  # the first sign of a violation in any copy
+        self.alarm, self.alarm_copy = "", 0  # the first sign of a violation in any copy
+        self.withdrawn: set[int] = set()  # the copies that end without evidence, because the verdict needs none from them
         self.errors: dict[int, str] = {}  # by copy
         self.failed_warmups: list[int] = []  # the copies whose application ran, but did not get through the warm-up
         self._tail = tail.Tail(file)
@@ -36,6 +37,9 @@ class Board:
     def raise_alarm(self, text: str) -> None:
         self._post(alarm=text)
 
+    def withdraw(self) -> None:
+        self._post(withdrawn=True)
+
     def report_error(self, text: str, in_warmup: bool) -> None:
         self._post(error=text, in_warmup=in_warmup)
 
@@ -50,7 +54,9 @@ class Board:
             elif "run" in row:
                 self.runs.append((row["copy"], StepRun(*row["run"])))
             elif "alarm" in row:
-                self.alarm = self.alarm or row["alarm"]
+                self.alarm, self.alarm_copy = self.alarm or row["alarm"], self.alarm_copy or row["copy"]
+            elif "withdrawn" in row:
+                self.withdrawn.add(row["copy"])
             else:
                 self.errors[row["copy"]] = row["error"]
                 if row["in_warmup"]:

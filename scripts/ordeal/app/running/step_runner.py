@@ -249,7 +249,7 @@ class StepRunner:
             return
         begun = {run.name for run in (*self._runs, *of_others)}
         for step in (step for step in self._steps if step.name not in begun):
-            copy = self._board.claims.get(step.name)
+            copy = None if self.is_cut_short else self._board.claims.get(step.name)
             evidence.steps.append(StepRun(step.name, step.description, f"copy {copy} has no result" if copy else self._why_ended))
         evidence.steps += [StepRun(step.name, step.description, why) for step, why in self._left_out.items()]
         if self.is_cut_short:
