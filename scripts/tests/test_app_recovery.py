@@ -45,8 +45,8 @@ def test_an_absent_instance_has_stopped_consuming_if_it_has_not_tried_to_rejoin(
     recording = Recording(2)
     recording.output(0, 1)
     recording.commit(2)
-    absence = Absence(1, "billing", 0, 1, 2000, 68_000)
-    found = explanation(recording.assess("at-least-once", absences=[absence], last_activities=[ACTIVITY._replace(**last)]))
+    absence, activity = Absence(1, "billing", 0, 1, 2000, 68_000), ACTIVITY._replace(**last)
+    found = explanation(recording.assess("at-least-once", members_checked=True, absences=[absence], last_activities=[activity]))
     assert "no longer a member" in found and ("Cause: instance 1 has stopped consuming" in found) == is_named
 
 
