@@ -19,6 +19,13 @@ def cpus(proc: Path = PROC_SELF) -> int:
     return allowed
 
 
+def spare_cpu_s(stat: Path = Path("/proc/stat")) -> float:
+    """Returns the time since boot in which the CPUs of the affinity mask were idle, or ran processes of a low priority."""
+    allowed = {f"cpu{number}" for number in os.sched_getaffinity(0)}
+    rows = [row for row in map(str.split, _read(stat).splitlines()) if allowed.intersection(row[:1])]
+    return sum(int(nice) + int(idle) + int(iowait) for _, _, nice, _, idle, iowait, *_ in rows) / os.sysconf("SC_CLK_TCK")
+
+
 def memory(proc: Path = PROC_SELF) -> int:
     """Returns the bytes of memory that the machine has and every cgroup limit allows."""
     limits = [os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES")]

@@ -6,16 +6,18 @@ import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
+from types import SimpleNamespace
 
 import pytest
 from app_recording import Recording, violated
 from test_app_verdicts import cluster_results, run_directory
 
+from ordeal import capacity
 from ordeal.app.checking.assessment import Assessment, Recorded, combine
 from ordeal.app.declared.declaration import App
 from ordeal.app.recorded import stored
 from ordeal.app.recorded.evidence import Sharing, StepRun
-from ordeal.app.running import copy_count, live_check
+from ordeal.app.running import copy_count, live_check, pacing, process_tree
 from ordeal.app.running.step_board import Board
 from ordeal.commands import run
 from ordeal.config.addresses import LOOPBACK
@@ -119,6 +121,23 @@ def test_the_live_check_reports_only_a_lasting_violation_of_the_requested_guaran
 def test_some_trials_can_have_only_one_copy(arguments, obstacle):
     found = copy_count.obstacle_in(options.resolve(run.parser().parse_args(["--app", "a", "--app-set", "copies=2", *arguments.split()])))
     assert obstacle in found and bool(found) == bool(obstacle)
+
+
+@pytest.mark.parametrize(("spare_s", "slowdown", "copies"), [(100, 1, 10), (17.5, 1, 10), (13.5, 1, 8), (0, 1, 5), (0, 5, 1)])
+def test_a_busy_machine_gets_fewer_copies(monkeypatch, spare_s, slowdown, copies):
+    """The warm-up takes 2.5 s of CPU time in 10 s."""
+    monkeypatch.setattr(copy_count, "time", SimpleNamespace(monotonic=iter((0, 10)).__next__, process_time=int))
+    monkeypatch.setattr(capacity, "spare_cpu_s", iter((0, spare_s)).__next__)
+    monkeypatch.setattr(capacity, "cpus", lambda: 2)
+    monkeypatch.setattr(process_tree, "below", lambda _: [process_tree.Process(1, 2.5, 1)])
+    assert copy_count.Load().copies_for(1, 91, slowdown) == copies
+
+
+@pytest.mark.parametrize(("processed", "rate"), [(50, pacing.FIRST_RATE), (51, 300)])
+def test_a_copy_that_starts_slowly_gets_few_inputs_until_it_has_caught_up(processed, rate):
+    recording = Recording(100, rate=300)
+    recording.output(processed - 1)
+    assert pacing.limited_rate(recording.app, recording.logs, recording.collector.records(recording.logs), 50) == rate
 
 
 def sign_of(tmp_path, statement, **declared):

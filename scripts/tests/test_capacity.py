@@ -89,3 +89,10 @@ def test_no_other_module_queries_the_size_of_the_machine():
         if any(word in file.read_text() for word in ("cpu_count", "SC_PHYS"))
     ]
     assert modules == ["capacity.py"]
+
+
+def test_spare_time_counts_only_the_allowed_cpus(tmp_path, monkeypatch):
+    monkeypatch.setattr(os, "sched_getaffinity", lambda _: {1})
+    (tmp_path / "stat").write_text("cpu  9 9 9 9 9 9\ncpu0 9 9 9 9 9 9\ncpu1 1000 100 1000 20 3 1000\n\nctxt 5\n")
+    assert capacity.spare_cpu_s(tmp_path / "stat") == 123 / os.sysconf("SC_CLK_TCK")
+    assert capacity.spare_cpu_s(tmp_path / "missing") == 0

@@ -17,6 +17,7 @@ from ordeal.targets.disturbed.agent import network
 STEPS_MIN = 6  # per copy; fewer take less time than its warm-up and its drain
 STEP_LOAD = 0.8  # of the CPU load of the warm-up, which starts every process and has more inputs
 MEMORY_SHARE = 0.5  # of the machine's
+CPU_SHARE_MIN = 0.5  # of the machine's, which a trial can expect beside other programs
 
 
 def obstacle_in(spec: Spec) -> str:
@@ -66,12 +67,14 @@ class Load:
     """Measures what this process and a trial's other processes use, from now on."""
 
     def __init__(self) -> None:
-        self._began, self._own_cpu_s = time.monotonic(), time.process_time()
+        self._began, self._own_cpu_s, self._spare_s = time.monotonic(), time.process_time(), capacity.spare_cpu_s()
 
     def copies_for(self, nemesis: int, step_count: int, slowdown: float) -> int:
         """`slowdown` is that of a machine that other programs keep busy."""
         processes = process_tree.below([nemesis])
         cpu_s = time.process_time() - self._own_cpu_s + sum(one.cpu_s for one in processes)
         memory = sum(one.memory for one in processes) + process_tree.below([os.getpid()])[0].memory
-        by_cpu = capacity.cpus() / slowdown / (STEP_LOAD * cpu_s / (time.monotonic() - self._began))
+        cpus, elapsed_s = capacity.cpus(), time.monotonic() - self._began
+        available = min(cpus, max(CPU_SHARE_MIN * cpus, (cpu_s + capacity.spare_cpu_s() - self._spare_s) / elapsed_s))
+        by_cpu = available / slowdown / (STEP_LOAD * cpu_s / elapsed_s)
         return max(1, min(round(by_cpu), int(MEMORY_SHARE * capacity.memory() / memory), step_count // STEPS_MIN, steps.COPIES_MAX))

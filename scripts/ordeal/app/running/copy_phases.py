@@ -10,9 +10,11 @@ from ordeal.app.checking import checks
 from ordeal.app.declared.declaration import App
 from ordeal.app.declared.steps import Step
 from ordeal.app.logs import Logs, Record
+from ordeal.app.running import pacing
 from ordeal.app.running.app_phases import AppPhases
 from ordeal.app.running.collector import Collector
 from ordeal.app.running.step_board import Board
+from ordeal.app.running.topic_feed import TopicFeed
 from ordeal.app.running.warmup import Warmup
 from ordeal.errors import OrdealError
 
@@ -25,6 +27,7 @@ class Inferred:
 
     app: App
     warm_rate: int  # inputs per second at the end of its warm-up
+    inputs: int  # of its warm-up
     outputs: int
     interpolated: dict[tuple[int, str], frozenset[int]]
     filtered: set[str]
@@ -35,7 +38,8 @@ class Inferred:
     @classmethod
     def of(cls, first: AppPhases) -> "Inferred":
         inferred = first.collector.interpolated, first.warmup.filtered, first.warmup.repeating
-        return cls(App.of(asdict(first.app)), first.warm_rate, first.warmup.outputs, *inferred, first.board.steps, first.board.file)
+        counts = first.warm_rate, first.feed.taken, first.warmup.outputs
+        return cls(App.of(asdict(first.app)), *counts, *inferred, first.board.steps, first.board.file)
 
 
 class Withdrawn(Exception):
@@ -45,13 +49,16 @@ class Withdrawn(Exception):
 class _LaterWarmup(Warmup):
     """It has little to infer, but later values and traffic are compared with it, so it needs as many outputs as the first."""
 
-    def __init__(self, collector: Collector, first: Inferred):
+    def __init__(self, collector: Collector, feed: TopicFeed, first: Inferred):
         super().__init__(collector)
+        self._feed, self._backlog_max = feed, first.inputs
         self.filtered, self.repeating = first.filtered, first.repeating
         self._needed = min(first.outputs, (inputs.AMOUNTS + 2 * FIRST_INPUTS) * len(collector.app.outputs))
 
     def poll(self, logs: Logs, now_ms: int, last: bool, records: list[list[Record]] | None = None) -> bool:
         records = records or self.collector.records(logs)
+        # All copies start at once, and so more slowly than the first. A growing backlog would delay them further.
+        self._feed.set_rate(pacing.limited_rate(self.app, logs, records, self._backlog_max))
         if not ((last or sum(map(len, records)) >= self._needed) and super().poll(logs, now_ms, last, records)):
             return False
         evidence = self.collector.collect(logs, records)
@@ -68,7 +75,7 @@ class CopyPhases(AppPhases):
         super().__init__(*of_trial)
         self.board, self._rate = Board(first.board, copy), first.app.rate
         self.board.steps, self.collector.interpolated = first.steps, first.interpolated
-        self.warmup, self.is_warm = _LaterWarmup(self.collector, first), False
+        self.warmup, self.is_warm = _LaterWarmup(self.collector, self.feed, first), False
         self.app.rate, self.app.adaptive_rate, self.app.resume = first.warm_rate, False, first.app.resume
         for to, known in zip(self.app.outputs, first.app.outputs, strict=True):
             to.match, to.expect, to.state = known.match, known.expect, known.state

@@ -37,8 +37,7 @@ class Pacer:
     def rate(self, logs: Logs, outputs: list[list[Record]], now: float) -> int:
         """Returns the rate to use from now on. A lasting change is also stored in the declaration."""
         app = self.app
-        answered = {number for some in outputs for record in some for number in matching.anywhere(record) or ()}
-        done, written = _progress(app, logs, answered)
+        done, written = _progress(app, logs, answered := _answered(outputs))
         if logs.joined and not self._has_joined:
             self._has_joined, self._progress_at = True, now
         self._gave_up |= self._done > 0 and now - self._progress_at > STALL_S
@@ -62,6 +61,16 @@ class Pacer:
             self._current = app.rate
             return app.rate
         return min(app.rate, max(1, round(rate if written - done <= THROTTLE_S * rate else rate * TRICKLE)))
+
+
+def limited_rate(app: App, logs: Logs, outputs: list[list[Record]], backlog_max: int) -> int:
+    """Returns the declared rate, or a low one while the application is that many inputs behind."""
+    done, written = _progress(app, logs, _answered(outputs))
+    return app.rate if written - done < backlog_max else min(app.rate, FIRST_RATE)
+
+
+def _answered(outputs: list[list[Record]]) -> set[int]:
+    return {number for some in outputs for record in some for number in matching.anywhere(record) or ()}
 
 
 def _progress(app: App, logs: Logs, answered: set[int]) -> tuple[int, int]:
