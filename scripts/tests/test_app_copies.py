@@ -123,13 +123,15 @@ def test_some_trials_can_have_only_one_copy(arguments, obstacle):
     assert obstacle in found and bool(found) == bool(obstacle)
 
 
-@pytest.mark.parametrize(("spare_s", "slowdown", "copies"), [(100, 1, 10), (17.5, 1, 10), (13.5, 1, 8), (0, 1, 5), (0, 5, 1)])
-def test_a_busy_machine_gets_fewer_copies(monkeypatch, spare_s, slowdown, copies):
-    """The warm-up takes 2.5 s of CPU time in 10 s."""
+@pytest.mark.parametrize(
+    ("used_s", "spare_s", "slowdown", "copies"), [(5, 100, 1, 5), (5, 15, 1, 5), (5, 11, 1, 4), (4, 0, 1, 3), (4, 0, 5, 1), (1, 19, 1, 8)]
+)
+def test_the_copies_fill_the_cpu_time_that_other_programs_leave(monkeypatch, used_s, spare_s, slowdown, copies):
+    """The warm-up takes 10 s on two CPUs."""
     monkeypatch.setattr(copy_count, "time", SimpleNamespace(monotonic=iter((0, 10)).__next__, process_time=int))
     monkeypatch.setattr(capacity, "spare_cpu_s", iter((0, spare_s)).__next__)
     monkeypatch.setattr(capacity, "cpus", lambda: 2)
-    monkeypatch.setattr(process_tree, "below", lambda _: [process_tree.Process(1, 2.5, 1)])
+    monkeypatch.setattr(process_tree, "below", lambda _: [process_tree.Process(1, used_s, 1)])
     assert copy_count.Load().copies_for(1, 91, slowdown) == copies
 
 

@@ -334,6 +334,19 @@ def test_a_duplicate_within_a_transaction_is_blamed_on_a_fault_only_if_none_prec
     assert ("delivered it again" in found, "broker n1 killed" in found) == (after_fault, after_fault)
 
 
+@pytest.mark.parametrize("between", ["nothing", "rebalance", "kill", "new producer"])
+def test_a_committed_input_was_delivered_again_only_if_its_owner_ran_on(between):
+    recording = Recording(1)
+    recording.assign(1)
+    recording.transaction([0], 1)
+    if between == "rebalance":
+        recording.assign(1)
+    elif between == "kill":
+        recording.fault("proc.kill", "c101", 50)
+    recording.transaction([0], 1, producer=2 if between == "new producer" else 1)
+    assert ("neither restarted nor reassigned" in explanation(recording.assess("exactly-once"))) == (between == "nothing")
+
+
 @pytest.mark.parametrize(("fetch_s", "heartbeat_s", "is_named"), [(2, 40, True), (40, 40, False), (2, 2, False)])
 def test_an_owner_that_only_sends_heartbeats_explains_a_stall(fetch_s, heartbeat_s, is_named):
     owner = LastActivity(1, "", 0, [], [("app-in", 0)], 1000 * fetch_s, 1000 * heartbeat_s)

@@ -113,7 +113,10 @@ def test_a_load_during_which_the_machine_paused_is_shown_and_discarded():
     "arguments, message",
     [
         (["sim", "--only", "full-load"], "--only is an option of `bench broker`"),
-        (["check", "--rounds", "3"], "--rounds is an option of `bench versus`, `bench moves`, `bench throwaway`, `bench verdict` and `bench broker`"),
+        (
+            ["check", "--rounds", "3"],
+            "--rounds is an option of `bench versus`, `bench moves`, `bench throwaway`, `bench verdict` and `bench broker`",
+        ),
         (["broker", "--rounds", "0"], "--rounds must be at least 1"),
     ],
 )

@@ -221,3 +221,10 @@ def test_lost_inputs_fail_durable_and_get_a_warning_without_a_guarantee(tmp_path
     assert verdict(tmp_path)["promise_set"] == "durable,idempotent"
     output = run(tmp_path, 1, "--promise", "durable", command=command, steps=["Produce:kill-before"], promise="")
     assert "the application violated at-least-once" in output and "warning:" not in output
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(("settings", "is_repeated"), [(IDEMPOTENT, False), ('{"max.in.flight": 1}', True)])
+def test_only_a_producer_without_idempotence_gets_several_retriable_errors(tmp_path, settings, is_repeated):
+    run(tmp_path, 0, command=apps.changed(tmp_path, "loop.py", (IDEMPOTENT, settings)), steps=["Produce:retriable-error"])
+    assert (verdict(tmp_path)["counts"]["app"]["faults"] > 1) == is_repeated

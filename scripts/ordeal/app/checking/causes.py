@@ -133,7 +133,8 @@ class Causes:
         if first.outcome != "plain":
             of_zombies = (self._pending_offset, self._not_fenced, self._outlived_assignment)
             causes = (of(one, *pair) for of in of_zombies for pair in ((first, second), (second, first)))
-            return next(filter(None, causes), "") or self._repeated(one, first, second) or self._read_again(one, first, second)
+            of_one = (self._repeated, self._read_again, self._delivered_again)
+            return next(filter(None, itertools.chain(causes, (of(one, first, second) for of in of_one))), "")
         commit = self.evidence.passing(one)
         if commit and commit.time_ms <= second.time_ms:
             return ""
@@ -328,6 +329,23 @@ class Causes:
         if first.transaction == second.transaction or atomicity.covers(atomicity.offset_in(self.evidence, first, one), one):
             return ""
         return "the transaction with its first output was committed without an offset past this input, so the input was read again"
+
+    def _delivered_again(self, one: Input, first: Output, second: Output) -> str:
+        """Recognizes an owner that has processed a committed input again, although it was neither stopped nor reassigned."""
+        passing = self.evidence.passing(one)
+        if not (passing and passing.instance and passing.producer == first.producer == second.producer):
+            return ""
+        has_rebalanced = any(first.time_ms <= at_ms <= second.time_ms for at_ms in self.evidence.rebalances_ms)
+        if (
+            passing.time_ms > second.time_ms
+            or has_rebalanced
+            or self._stop_of(passing.instance, self._during(first.time_ms, second.time_ms))
+        ):
+            return ""
+        return (
+            f"instance {passing.instance} had committed the input, and was neither restarted nor reassigned, so its consumer "
+            "delivered it again, or the application sought back or repeated its write"
+        )
 
     def _instance_of(self, producer: int, before_ns: int) -> int:
         """Returns the instance that used a transactional producer before that moment, or 0."""

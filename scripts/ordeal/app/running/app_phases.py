@@ -88,7 +88,6 @@ class AppPhases:
         self.processes = AppProcesses(self.instances, monitor)
         self._offsets = HiddenOffsets(self.app, target.bootstrap(), lambda: secured(self.processes.dialer().dial, target.credentials))
         self.pids: dict[str, int] = {}  # of the first process of each instance and service, by host
-        self.warm_rate = 0  # inputs per second at the end of the warm-up
         self._topics_ready = False
         self._last_line = ""
         self._faults_from_ms = 0
@@ -249,7 +248,7 @@ class AppPhases:
                 raise self._diagnosed(error, connections) if isinstance(error, Silent) else error from None
 
         self.until(works, "warm-up", "running the application without faults")
-        self.warm_rate, self.app.rate = self.app.rate, self._rate_after_warmup()
+        self.feed.warm_rate, self.app.rate = self.app.rate, self._rate_after_warmup()
         self.feed.set_rate(self.app.rate)
         self.warmup.proposed += pacer.proposed if pacer else []
         self._liveness.verify(self.pace)

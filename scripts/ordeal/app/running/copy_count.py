@@ -16,6 +16,7 @@ from ordeal.targets.disturbed.agent import network
 
 STEPS_MIN = 6  # per copy; fewer take less time than its warm-up and its drain
 STEP_LOAD = 0.8  # of the CPU load of the warm-up, which starts every process and has more inputs
+LOAD_MIN = 0.25  # CPUs per copy, for its cluster and its checks, even if the warm-up has mostly waited
 MEMORY_SHARE = 0.5  # of the machine's
 CPU_SHARE_MIN = 0.5  # of the machine's, which a trial can expect beside other programs
 
@@ -76,5 +77,5 @@ class Load:
         memory = sum(one.memory for one in processes) + process_tree.below([os.getpid()])[0].memory
         cpus, elapsed_s = capacity.cpus(), time.monotonic() - self._began
         available = min(cpus, max(CPU_SHARE_MIN * cpus, (cpu_s + capacity.spare_cpu_s() - self._spare_s) / elapsed_s))
-        by_cpu = available / slowdown / (STEP_LOAD * cpu_s / elapsed_s)
+        by_cpu = available / slowdown / max(LOAD_MIN, STEP_LOAD * cpu_s / elapsed_s)
         return max(1, min(round(by_cpu), int(MEMORY_SHARE * capacity.memory() / memory), step_count // STEPS_MIN, steps.COPIES_MAX))

@@ -38,7 +38,7 @@ class Inferred:
     @classmethod
     def of(cls, first: AppPhases) -> "Inferred":
         inferred = first.collector.interpolated, first.warmup.filtered, first.warmup.repeating
-        counts = first.warm_rate, first.feed.taken, first.warmup.outputs
+        counts = first.feed.warm_rate, first.feed.taken, first.warmup.outputs
         return cls(App.of(asdict(first.app)), *counts, *inferred, first.board.steps, first.board.file)
 
 

@@ -27,6 +27,7 @@ PAUSE_MAX_S, BRIEF_S, RUN_AHEAD_S = 10, 1.5, 0.3
 ABANDONED_S = 10  # after the exit of an instance, in which its successor or the coordinator can end its transaction
 GRACE_S = 3  # between SIGTERM and SIGKILL, for an instance whose write cannot succeed
 OF_RECORDS = ("Produce", "Fetch", "ShareFetch")
+REPEATED_ERRORS = 8
 SIGTERM_ATTEMPTS = 5  # to find a moment between two writes
 Provocation = Callable[[Callable[[], bool]], object]  # causes a request, and gets a function that reports whether one has met the fault
 # With more inputs, later writes of the same keys can overtake a retry, and an error of a read finds records in progress.
@@ -93,6 +94,8 @@ class StepFaults:
             with self._feed.burst():
                 self.wait(RUN_AHEAD_S)
                 self._of_request(step)
+                if step.api == "Produce" and not self._work([instance], ("InitProducerId",)):
+                    self._repeat_between_writes(step)
         elif step.api:
             self._of_request(step)
         elif step.failure in steps.OF_INSTANCES:
@@ -101,6 +104,17 @@ class StepFaults:
             self._of_broker(step)
         else:
             self._of_service(step)
+
+    def _repeat_between_writes(self, step: Step) -> None:
+        """Without idempotence, a later write may overtake a retry. But it must be in flight when the error arrives, which is chance."""
+        exits = self.timers.own_exits(self._instance)
+        for _ in range(REPEATED_ERRORS):
+            with self._wire.successes(self._instance, "Produce") as written_ns:
+                self.wait(BRIEF_S, written_ns.__len__)
+            if not written_ns or self.timers.own_exits(self._instance) > exits:
+                return
+            with contextlib.suppress(NotReached):  # the first error has reached the step
+                self._of_request(step)
 
     @contextlib.contextmanager
     def _active(self, verb: str, on: object = "", provoke: Provocation | None = None, **params: object) -> Iterator[str]:

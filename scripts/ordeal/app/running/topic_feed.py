@@ -24,6 +24,7 @@ class TopicFeed:
     def __init__(self, app: App, file: Path):
         self.app, self.file = app, file
         self.lines = self.serial = self.taken = 0
+        self.warm_rate = 0  # inputs per second at the end of the warm-up, with which the application has kept up
         self.limit = sys.maxsize  # the number of inputs
         self.with_poison = self._is_bursting = False
         self._lines_per_input = len(app.inputs) if app.joined else 1
@@ -48,7 +49,8 @@ class TopicFeed:
 
     @contextlib.contextmanager
     def burst(self) -> Iterator[None]:
-        """Writes the inputs that are already in the file at a high rate."""
+        """Writes a few seconds' worth of inputs at a high rate."""
+        self.keep_ahead(self.taken, self.warm_rate)
         self._is_bursting = True
         self.set_rate(max(self.app.rate, min(BURST_RATE, BURST_FACTOR * self.app.rate)))
         try:
@@ -57,9 +59,10 @@ class TopicFeed:
             self._is_bursting = False
             self.set_rate(self.app.rate)
 
-    def keep_ahead(self, taken: int) -> None:
+    def keep_ahead(self, taken: int, rate: int = 0) -> None:
         """`taken` is the number of lines that have been read."""
-        self.taken, wanted = taken, taken + (AHEAD_WITH_POISON_S if self.app.poison else AHEAD_S) * self.lines_per_second
+        ahead_s = AHEAD_WITH_POISON_S if self.app.poison else AHEAD_S
+        self.taken, wanted = taken, taken + ahead_s * (rate or self.app.rate) * self._lines_per_input
         rows: list[str] = []
         while self.makers and not self._is_bursting and self.serial < self.limit and self.lines + len(rows) < wanted:
             makers = self.makers if self.app.joined else [self.makers[self.serial % len(self.makers)]]
