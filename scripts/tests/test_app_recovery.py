@@ -1,6 +1,7 @@
 """Stalls that a restart has ended, and the calm period at the end of a trial."""
 
 from dataclasses import replace
+from types import SimpleNamespace
 
 import pytest
 from app_recording import DECLARED, ID, Recording, explanation, violated
@@ -8,7 +9,8 @@ from app_recording import DECLARED, ID, Recording, explanation, violated
 from ordeal.app.declared import steps
 from ordeal.app.recorded import stored
 from ordeal.app.recorded.evidence import Absence, Calm, Diversion, LastActivity, Stall, StepRun
-from ordeal.app.running import step_runner
+from ordeal.app.running import stalls, step_runner
+from ordeal.app.running.progress import Progress
 
 ACTIVITY = LastActivity(1, "Produce", 1500, ["boom"], [("app-in", 0)])
 
@@ -109,3 +111,15 @@ def test_steps_that_are_left_out_raise_no_doubt_unless_nothing_of_a_pattern_rema
     runs = [StepRun("kill", ""), StepRun("outage", "", step_runner.LEFT_OUT)]
     assert not step_runner.doubts_of(runs, ["-outage"], has_own_time=False)
     assert "left out" in step_runner.doubts_of(runs, ["outage", "-outage"], has_own_time=False)[0]
+
+
+@pytest.mark.parametrize(("backlog", "processed", "is_catching_up"), [(31, 1, True), (30, 1, False), (100, 0, False)])
+def test_only_an_application_that_works_on_a_backlog_is_catching_up(monkeypatch, backlog, processed, is_catching_up):
+    recording = Recording(backlog + processed, rate=10)
+    monkeypatch.setattr(stalls, "time", clock := SimpleNamespace(monotonic=lambda: 0))
+    detector = stalls.StallDetector(Progress(recording.collector, recording.logs), None)
+    clock.monotonic = lambda: stalls.POLL_S
+    detector.poll()
+    recording.output(*range(processed))
+    clock.monotonic = lambda: 2 * stalls.POLL_S
+    assert not detector.poll() and detector.is_catching_up == is_catching_up

@@ -154,9 +154,11 @@ def test_a_transaction_that_is_repeated_after_a_timeout_is_named(tmp_path):
 
 @pytest.mark.long
 def test_a_step_does_not_wait_for_the_timeout_of_an_abandoned_transaction(tmp_path):
+    """With a second instance, two rebalances could meet the pending offsets, which librdkafka mishandles (docs/evidence/findings.md)."""
     changes = (('os.environ["ORDEAL_TRANSACTIONAL_ID"]', "os.urandom(8).hex()"), (": 10000", ": 900000"))
     command = apps.changed(tmp_path, "transactional.py", *changes)
-    assert "until its timeout of 900 s" in run(tmp_path, 0, command=command, steps=["EndTxn:kill-before"], promise="exactly-once")
+    output = run(tmp_path, 0, command=command, steps=["EndTxn:kill-before"], promise="exactly-once", instances=1)
+    assert "until its timeout of 900 s" in output
     assert "aborted an abandoned transaction" in verdict(tmp_path)["app_steps"][0]["outcome"]
 
 

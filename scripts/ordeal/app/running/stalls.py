@@ -10,6 +10,7 @@ from ordeal.app.running.progress import Progress
 from ordeal.app.running.recovery import Recovery, session_s, wall_ms
 
 POLL_S = 2
+BEHIND_S = 3  # a backlog, in seconds' worth of inputs
 COMMIT_INTERVALS = 6  # of the warm-up. An application that waits for full batches takes three times as long at the rate of the steps.
 
 
@@ -22,6 +23,7 @@ class StallDetector:
         self._shortest_s = COMMIT_INTERVALS * progress.commit_interval_s
         self._next_poll = time.monotonic() + POLL_S
         self._states: dict[Partition, tuple[object, float]] = {}  # of the partitions with waiting inputs, and since when
+        self.is_catching_up = False  # it is working on a backlog, and so does not wait for more inputs
 
     def poll(self) -> Stall | None:
         app, logs, recovery, now = self._collector.app, self._logs, self._recovery, time.monotonic()
@@ -35,7 +37,10 @@ class StallDetector:
             self._next_poll = time.monotonic() + max(POLL_S, 5 * (time.monotonic() - now))
         if logs.has_transaction_from_before(wall_ms() - 1000 * app.settle_s):  # it can block a consumer until it times out
             self._states = {}
-        self._states = {of: old if (old := self._states.get(of)) and old[0] == new else (new, now) for of, new in _states(evidence).items()}
+        states, backlog = _states(evidence), len(evidence.untouched())
+        has_progressed = any(states[of] != old for of, (old, _) in self._states.items() if of in states)
+        self.is_catching_up = has_progressed and backlog > BEHIND_S * app.rate
+        self._states = {of: old if (old := self._states.get(of)) and old[0] == new else (new, now) for of, new in states.items()}
 
         def idle_for(timeout_s: float) -> set[Partition]:
             return {of for of, (_, since) in self._states.items() if now - since > max(timeout_s, self._shortest_s)}

@@ -54,7 +54,7 @@ class StepRunner:
     def __init__(self, spec: Spec, liveness: Liveness, wire: Wire, recovery: Recovery, progress: Progress, feed: TopicFeed, board: Board):
         self._processes = processes = liveness.processes
         self._app, self._monitor, self._liveness = processes.instances.app, processes.monitor, liveness
-        self._wire, self._recovery, self._progress = wire, recovery, progress
+        self._wire, self._recovery, self._progress, self._feed = wire, recovery, progress, feed
         self._outputs = processes.instances.outputs
         self._faults = StepFaults(processes, wire, recovery, progress, feed)
         self._repeats, self._chance = spec.repeats_app_steps, random.Random(spec.seed)
@@ -220,19 +220,21 @@ class StepRunner:
         give_up_at = time.monotonic() + TIMEOUTS_MAX * self._app.patience_s + session_s(progress.logs)
         self._faults.wait(2 * POLL_S)
         progress.mark(progress.commit_interval_s < HELD_S or any(steps.matches(cause, one) for one in NEED_COMMITS))
+        stall = None
         while time.monotonic() < self._faults.deadline:
             self.has_recovered = all([progress.has_passed(), recovery.is_complete(), not self._faults.down])
-            if self.has_recovered:
+            if self.has_recovered or (stall := detector.poll()):
                 break
-            if stall := detector.poll():
-                return stall
+            # Otherwise an application that barely keeps up would begin each step with a larger backlog.
+            self._feed.throttle(detector.is_catching_up)
             if time.monotonic() > give_up_at and not progress.logs.open_topics():
                 self._obstacle = f"{NOT_RECOVERED} {cause}"
                 break
             self._liveness.poll(self._expire)
             self._faults.abort_abandoned()
             self._faults.wait(POLL_S)
-        return None
+        self._feed.throttle(False)
+        return stall
 
     def has_given_up(self) -> bool:
         return not self.has_recovered and self._obstacle.startswith(NOT_RECOVERED)

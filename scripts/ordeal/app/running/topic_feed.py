@@ -15,6 +15,7 @@ from ordeal.app.declared.declaration import App, maker
 ABORTED_EVERY = 100
 AHEAD_S = 10
 BURST_RATE, BURST_FACTOR = 2000, 20  # the factor limits the backlog of a slow application
+THROTTLE_FACTOR = 10
 AHEAD_WITH_POISON_S = 3  # poison records are in the file only after the warm-up
 
 
@@ -26,7 +27,7 @@ class TopicFeed:
         self.lines = self.serial = self.taken = 0
         self.warm_rate = 0  # inputs per second at the end of the warm-up, with which the application has kept up
         self.limit = sys.maxsize  # the number of inputs
-        self.with_poison = self._is_bursting = False
+        self.with_poison = self._is_bursting = self._is_throttled = False
         self._lines_per_input = len(app.inputs) if app.joined else 1
 
     @functools.cached_property
@@ -46,6 +47,11 @@ class TopicFeed:
         fresh = self.file.with_suffix(".new")
         fresh.write_text(f"{inputs_per_second * self._lines_per_input}\n")
         fresh.replace(f"{self.file}.rate")
+
+    def throttle(self, is_wanted: bool) -> None:
+        if is_wanted != self._is_throttled:
+            self._is_throttled = is_wanted
+            self.set_rate(max(1, self.app.rate // THROTTLE_FACTOR) if is_wanted else self.app.rate)
 
     @contextlib.contextmanager
     def burst(self) -> Iterator[None]:
