@@ -448,12 +448,13 @@ class HeartbeatGroupModel final : public Model {
   }
 
   // Members that follow the protocol reach the target assignment in three rounds: revoke, confirm, receive.
+  // A heartbeat in the first round may compute that assignment. The members before it then need a fourth to receive.
   env::Task<> converge() {
     if (!is_all_known()) co_return;
     constexpr Duration kPause = 100ms;
     const auto sizes = topic_sizes();
     const Habit obedient{.revokes = true};
-    for (std::int64_t rounds = 0, pauses = 0; rounds < 3;) {
+    for (std::int64_t rounds = 0, pauses = 0; rounds < 3 || (rounds == 3 && first_unassigned(sizes));) {
       const std::int32_t epoch = group_epoch_;
       for (Member& member : members_) co_await heartbeat(&member, obedient);
       const bool is_current = co_await describe();
@@ -465,15 +466,19 @@ class HeartbeatGroupModel final : public Model {
       if (!is_current) co_await client_->sleep(kPause);
     }
     if (kShared && !client_->is_ordeal()) co_return;  // Kafka first initializes the partitions, in the background
-    for (const auto& [topic, size] : sizes) check_topic(topic, size);
+    if (const auto at = first_unassigned(sizes))
+      require(false, kAssignment, at->to_string() + " has subscribers, but is not assigned");
     check_balance(sizes);
   }
 
-  void check_topic(const std::string& topic, std::size_t size) const {
-    if (std::ranges::none_of(members_, [&](const Member& member) { return subscribes(member, topic); })) return;
-    for (TopicPartition at{topic, 0}; std::cmp_less(at.partition, size); ++at.partition)
-      require(std::ranges::any_of(members_, [&](const Member& member) { return member.assigned.contains(at); }),
-              kAssignment, at.to_string() + " has subscribers, but is not assigned");
+  [[nodiscard]] std::optional<TopicPartition> first_unassigned(const std::map<std::string, std::size_t>& sizes) const {
+    for (const auto& [topic, size] : sizes) {
+      if (std::ranges::none_of(members_, [&](const Member& member) { return subscribes(member, topic); })) continue;
+      for (TopicPartition at{topic, 0}; std::cmp_less(at.partition, size); ++at.partition)
+        if (std::ranges::none_of(members_, [&](const Member& member) { return member.assigned.contains(at); }))
+          return at;
+    }
+    return std::nullopt;
   }
 
   void check_balance(const std::map<std::string, std::size_t>& sizes) const {
