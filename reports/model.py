@@ -183,7 +183,8 @@ def not_checked(rows: list) -> dict[str, list[str]]:
 
 def reached_line(verdict: dict) -> str:
     rows = verdict["situations"]
-    return f"reached {sum(bool(row['reached']) for row in rows)} of {len(rows)} situations"
+    pairs = " and {covered} of {pairs} pairs of choices".format(**verdict["choices"]) if "choices" in verdict else ""
+    return f"reached {sum(bool(row['reached']) for row in rows)} of {len(rows)} situations{pairs}"
 
 
 def turned_off(verdict: dict) -> list[str]:

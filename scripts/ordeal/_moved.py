@@ -13,6 +13,7 @@ MOVED = {
     "ordeal.conform.codec": "ordeal.kafka.codec",
     "ordeal.conform.link": "ordeal.kafka.connection",
     "ordeal.conform.primitives": "ordeal.kafka.primitives",
+    "ordeal.conform.roles": "ordeal.kafka.roles",
     "ordeal.conform.schema": "ordeal.kafka.schema",
     "ordeal.containers": "ordeal.testbed.containers",
     "ordeal.java": "ordeal.toolchain.java",

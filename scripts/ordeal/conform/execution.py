@@ -6,12 +6,12 @@ from typing import Any
 
 from ordeal.conform.cases import Case, Step
 from ordeal.conform.cluster import Cluster
-from ordeal.conform.roles import Roles
 from ordeal.conform.stage import NotReady, Stage, error_codes
 from ordeal.errors import usage
 from ordeal.kafka import codec, schema
 from ordeal.kafka.connection import Connection, Disconnected, NoResponse
 from ordeal.kafka.primitives import ZERO_ID, Malformed, to_bytes
+from ordeal.kafka.roles import Roles
 
 # Clients retry these errors: the coordinator is still loading, or is still completing the producer's previous transaction.
 COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, CONCURRENT_TRANSACTIONS, UNSTABLE_OFFSET_COMMIT = 14, 15, 51, 88

@@ -49,6 +49,7 @@ class Finding:
     prefix: str = ""  # of the topics, groups and transactional ids that were in use
     steps: list[str] = field(default_factory=list)
     step_times: list[int] = field(default_factory=list)
+    needs: list[str] = field(default_factory=list)  # the choices without which it did not recur, such as `with gzip compression`
     unix_s: float = 0
     log_sizes: dict[str, int] = field(default_factory=dict)  # in bytes, by broker; what it logged later explains nothing
     recorded_defect: str = ""  # version 0.3.0 stored its match in place of the facts
@@ -59,7 +60,7 @@ class Finding:
         given = {one.name: row[one.name] for one in dataclasses.fields(cls) if one.name in row and one.name != "transactions"}
         found = cls(**given | ({} if "circumstance" in row else {"recorded_defect": row["defect"]}))
         typed = (
-            (str, [found.circumstance, found.prefix, found.recorded_defect, *found.staged_by, *found.steps]),
+            (str, [found.circumstance, found.prefix, found.recorded_defect, *found.staged_by, *found.steps, *found.needs]),
             (int, [*found.responders, *found.producer_ids, *found.step_times, *dict.values(found.log_sizes)]),
             (int, [*itertools.chain(*dict.values(found.offsets))]),
             ((int, float), [found.unix_s]),
@@ -70,6 +71,9 @@ class Finding:
 
     def as_row(self) -> dict[str, Any]:
         return {name: value for name, value in dataclasses.asdict(self).items() if name not in ("recorded_defect", "transactions")}
+
+    def description(self) -> str:
+        return f"{self.text}, only {' and '.join(self.needs)}" if self.needs else self.text
 
     def name(self) -> str:
         """Violations with one name count as one finding, unless a known defect explains some of them."""

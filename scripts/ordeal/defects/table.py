@@ -91,7 +91,7 @@ _DEFECTS = (
         "remote-snapshot",
         "a replica that starts from tiered storage, behind the leader's local log, deletes its producer snapshot and forgets all producers",
         "3.6.0", "", ("idempotent", "ordered", "exactly-once"),
-        ("duplicate", "broken-sequence", "zombie-write", "fused-transactions", "aborted-transaction-read"),
+        ("duplicate", "broken-sequence", "zombie-write", "forgotten-producer", "fused-transactions", "aborted-transaction-read"),
         _lacks_remote_snapshot,
         "a broker that served the partition has logged that it deleted the snapshot",
     ),

@@ -17,7 +17,7 @@ from ordeal.kafka.security import LoginFailed
 Endpoint = tuple[str, int]
 Dial = Callable[[Endpoint, float], socket.socket]
 TIMEOUT_S, DISCOVERY_S, HEALTH_S = 30, 10, 3
-COORDINATOR_TOPICS = ("__consumer_offsets", "__transaction_state")  # by the key type of FindCoordinator
+COORDINATOR_TOPICS = ("__consumer_offsets", "__transaction_state", "__share_group_state")  # by the key type of FindCoordinator
 BAD_REQUESTS = (17, 37, 38, 40, 42, 44)  # name, partitions, replicas, settings, request, policy
 
 

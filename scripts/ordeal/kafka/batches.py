@@ -5,39 +5,26 @@ A description is a list of batches, or one. Fields that it omits are derived fro
     {Records: [{Key: a, Value: b, Headers: {h: x}}], ProducerId: 7, ProducerEpoch: 0, BaseSequence: 0, Transactional: true}
 """
 
-import gzip
 import struct
 import time
-from functools import cache
 from typing import Any
 
+import google_crc32c
+
+from ordeal.kafka import compression
 from ordeal.kafka import primitives as raw
 from ordeal.kafka.primitives import Malformed, Reader
 
 TRANSACTIONAL, CONTROL, LOG_TIME, CODEC = 0x10, 0x20, 0x08, 0x07
-GZIP = 1
 HEAD = struct.Struct(">qiibI")  # base offset, length, leader epoch, magic, checksum
 BODY = struct.Struct(">hiqqqhii")  # attributes, last offset delta, first and last time, producer, its epoch, first sequence, count
 FIELDS = {"Records", "BaseOffset", "PartitionLeaderEpoch", "Magic", "Crc", "Attributes", "LastOffsetDelta", "BaseTimestamp", "MaxTimestamp",
-          "ProducerId", "ProducerEpoch", "BaseSequence", "Count", "Transactional", "Gzip", "Length", "Cut"}  # fmt: skip
+          "ProducerId", "ProducerEpoch", "BaseSequence", "Count", "Transactional", "Codec", "Gzip", "Length", "Cut"}  # fmt: skip
 RECORD_FIELDS = {"Key", "Value", "Headers", "Timestamp", "OffsetDelta"}
 
 
-@cache
-def _table() -> tuple[int, ...]:
-    rows = []
-    for value in range(256):
-        for _ in range(8):
-            value = value >> 1 ^ (0x82F63B78 if value & 1 else 0)
-        rows.append(value)
-    return tuple(rows)
-
-
 def crc32c(data: bytes) -> int:
-    table, value = _table(), 0xFFFFFFFF
-    for byte in data:
-        value = table[(value ^ byte) & 0xFF] ^ value >> 8
-    return value ^ 0xFFFFFFFF
+    return int(google_crc32c.value(bytes(data)))
 
 
 def write(described: Any) -> bytes:
@@ -57,9 +44,11 @@ def _batch(described: Any) -> bytes:
     times = [int(r.get("Timestamp", of.get("BaseTimestamp", now))) for r in records] or [now]
     first = int(of.get("BaseTimestamp", times[0]))
     body = b"".join(_record(_known(r, RECORD_FIELDS, "a record"), n, times[n] - first) for n, r in enumerate(records))
-    attributes = int(of.get("Attributes", (TRANSACTIONAL if of.get("Transactional") else 0) | (GZIP if of.get("Gzip") else 0)))
-    if of.get("Gzip"):
-        body = gzip.compress(body, mtime=0)
+    codec = of.get("Codec", "gzip" if of.get("Gzip") else "none")
+    if codec not in compression.CODECS:
+        raise ValueError(f"Codec is one of {', '.join(compression.CODECS)}, not {codec}")
+    attributes = int(of.get("Attributes", (TRANSACTIONAL if of.get("Transactional") else 0) | compression.CODECS.index(codec)))
+    body = compression.compress(codec, body)
     producer = of.get("ProducerId", -1), of.get("ProducerEpoch", -1), of.get("BaseSequence", -1)
     checked = BODY.pack(attributes, of.get("LastOffsetDelta", max(0, len(records) - 1)), first, of.get("MaxTimestamp", max(times)),
                         *producer, of.get("Count", len(records))) + body  # fmt: skip
@@ -104,13 +93,8 @@ def read(data: bytes) -> list[dict[str, Any]]:
     return found
 
 
-def _records(body: bytes, attributes: int, count: int, first_ms: int) -> Any:
-    codec = attributes & CODEC
-    if codec == GZIP:
-        body = gzip.decompress(body)
-    elif codec:
-        return raw.of_bytes(body)  # compared undecoded: a broker stores compressed batches unchanged
-    reader, found = Reader(body), []
+def _records(body: bytes, attributes: int, count: int, first_ms: int) -> list[dict[str, Any]]:
+    reader, found = Reader(compression.decompress(attributes & CODEC, body) if body else b""), []
     for _ in range(count):
         one = Reader(reader.take(reader.varint()))
         one.take(1)

@@ -82,9 +82,9 @@ class Error(IntEnum):
 
 
 # The same request may succeed later, possibly at another broker. The failed attempt may have taken effect.
-RETRIABLE = frozenset(map(Error, (3, 5, 6, 7, 9, 13, 14, 15, 16, 19, 20, 41, 51, 56, 74, 75, 78, 88, 100)))
+RETRIABLE = frozenset(map(Error, (3, 5, 6, 7, 9, 13, 14, 15, 16, 19, 20, 41, 51, 56, 74, 75, 78, 88, 100, 103)))
 # A correct broker returns these for a valid request, because of its ACLs, policies, limits or version, or because state has expired.
-NOT_PERMITTED = frozenset((10, 26, 29, 30, 31, 32, 35, 38, 39, 40, 43, 44, 50, 53, 59, 73, 81, 89))
+NOT_PERMITTED = frozenset((10, 26, 29, 30, 31, 32, 35, 38, 39, 40, 43, 44, 50, 53, 59, 73, 76, 81, 89))
 _NAMES = {error.value: error.name for error in Error}
 
 

@@ -6,6 +6,7 @@ from ordeal.situations import composed, faults, probes, rounds
 from ordeal.situations.episode import TOPIC_PREFIX, Episode
 from ordeal.situations.episodes import cleanup, idempotence, membership, offsets, readers, share_groups, topics, transactions
 from ordeal.situations.replication import model, wire
+from ordeal.situations.search.cases import SUBJECTS
 
 _AREAS = {"readers": readers, "idempotence": idempotence, "cleanup": cleanup, "transactions": transactions, "offsets": offsets,
           "membership": membership, "share-groups": share_groups, "topics": topics}  # fmt: skip
@@ -19,6 +20,7 @@ EPISODES: dict[str, Callable[[Episode], None]] = {name_of(one): one for module i
 AREAS = {
     "replication": model.SITUATIONS,
     **{area: {name_of(one): str(one.__doc__) for one in module.SITUATIONS} for area, module in _AREAS.items()},
+    "search": {name: text for name, (_, text) in SUBJECTS.items()},
     "probes": probes.SITUATIONS,
 }
 DESCRIPTIONS = {name: text for area in AREAS.values() for name, text in area.items()}
@@ -26,7 +28,7 @@ ROUNDS = {name_of(one): str(one.__doc__) for one in rounds.ALL}
 STEPS = {" ".join([verb, *"XY"[: composed.ARITY[verb]]]): str(one.__doc__) for verb, one in composed.VERBS.items()}
 FAULTS = faults.ALL
 PREFIXES = (TOPIC_PREFIX, probes.PREFIX, "probe.")  # of all their topics, groups and transactional ids
-DELETED = [f"{wire.TOPIC}.", *(f"{TOPIC_PREFIX}{name}." for name in AREAS["topics"])]  # the prefixes of topics that do not last
+DELETED = [f"{wire.TOPIC}.", *(f"{TOPIC_PREFIX}{name}." for name in (*AREAS["topics"], *SUBJECTS))]  # the prefixes of topics that do not last
 NAMES = ("all", *AREAS, *DESCRIPTIONS)
 
 

@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import Any, NamedTuple
 
 from ordeal.errors import meant
+from ordeal.kafka.admin import COORDINATOR_TOPICS
 from ordeal.kafka.error_codes import first_error
 from ordeal.situations.cluster import Partition
 from ordeal.situations.faults import AMNESIA, messages, of_processes
@@ -18,7 +19,6 @@ from ordeal.situations.rounds import Rounds
 Lasting = contextlib.AbstractContextManager[None]
 END, IDLE, MOVE_LOGS, RAISE_FEATURE, WIPE = "end", "idle", "move-logs", "raise-feature", "wipe"
 STEP_S, ELECTION_S, MOVE_S = 0.3, 1, 0.05
-INTERNAL_TOPICS = ("__consumer_offsets", "__transaction_state", "__share_group_state")
 
 
 class Step(NamedTuple):
@@ -72,7 +72,7 @@ class ComposedRounds(Rounds):
 
     def elect_coordinator(self, node: int) -> None:
         """X is elected in each partition of the internal topics in which it is in sync."""
-        internal = [Partition(topic, number) for topic in INTERNAL_TOPICS for number in self._cluster.partitions(topic)]
+        internal = [Partition(topic, number) for topic in COORDINATOR_TOPICS for number in self._cluster.partitions(topic)]
         self._cluster.effects["elect-coordinator"] += self._elect({at: [node] for at in internal})
 
     def raise_feature(self) -> None:
@@ -176,12 +176,9 @@ class ComposedRounds(Rounds):
         """X loses the controller or ZooKeeper, and leaves the ISRs."""
         return self._absent(node, self._isolation(node, "control"))
 
-    @contextlib.contextmanager
-    def kill(self, node: int) -> Iterator[None]:
+    def kill(self, node: int) -> Lasting:
         """X is killed, and stays down."""
-        with self._absent(node, of_processes("proc.kill", f"n{node}")):
-            yield
-        self._cluster.restarts[node] += 1
+        return self.stopped("proc.kill", [node])
 
     @contextlib.contextmanager
     def wipe(self, node: int) -> Iterator[None]:

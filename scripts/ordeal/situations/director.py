@@ -20,13 +20,14 @@ from ordeal.situations.faults import MESSAGE, Injector
 from ordeal.situations.journal import Journal
 from ordeal.situations.minimization import minimize
 from ordeal.situations.outcomes import NotReached, NoValidResponse, Violation
-from ordeal.situations.pursuit import Pursuit, attempt
+from ordeal.situations.pursuit import Pursuit, attempt, offered_on
 from ordeal.situations.replication import observations, wire
 from ordeal.situations.replication.checks import COMPARED
 from ordeal.situations.replication.comparison import Comparison
 from ordeal.situations.replication.inspection import Inspection
 from ordeal.situations.replication.walk import WRITERS, Walk
 from ordeal.situations.rounds import Rounds, TimeIsUp, order
+from ordeal.situations.search.search import Search
 from ordeal.testbed.nemesis import Refused
 
 Result = TypeVar("Result")
@@ -44,6 +45,7 @@ class Director:
         self._schedule, self._verbs, self._minimized_finding = schedule, composed.verbs_of(schedule), minimized_finding
         self.round = ""
         self.rounds_ended = 0
+        self._next_generation: float = 0  # of the search, as a number of rounds
         self.is_minimized = self.has_rounds_left = False
         self.served_share, self.is_workload_ready = 1.0, False  # the trial updates them
         self._pursuits: list[Pursuit] = []
@@ -59,6 +61,9 @@ class Director:
         # The deletion of a tiered topic can block Apache Kafka for minutes (docs/evidence/findings.md), which would stall every episode.
         self._keeps_topics = self._cluster.has_tiered_storage and not catalog.EPISODES.keys().isdisjoint(situations)
         self._pursuits = [Pursuit(self._cluster, self._journal, self._seed, name) for name in situations if name in catalog.EPISODES]
+        if self._pursuits:
+            self._journal.record_offered(offered_on(self._cluster))
+        self._search = Search(self._cluster, self._journal, self._seed, situations, is_alone=not self._pursuits)
         if not self._cluster.guest_prefix:
             self.has_rounds_left = True
             self._threads.append(self._thread(self._inject, ComposedRounds(injector, self._cluster, self._seed, servers), rounds))
@@ -176,15 +181,35 @@ class Director:
         except NotReached as reason:
             self._journal.record_missed(COMPARED, str(reason))
             raise TimeIsUp from reason
+        began = time.monotonic()
         try:
             with self._walking(walk), contextlib.ExitStack() as healing:
                 healing.callback(rounds.injector.await_heals)
-                rounds.wait(calm_s)
+                self._run_search(rounds)
+                rounds.wait(calm_s - (time.monotonic() - began))
                 for name in names:
+                    self._run_search(rounds)
                     self._run_round(rounds, name)
         except TimeIsUp:
             self._recovered.wait()
         return walk
+
+    def _run_search(self, rounds: Rounds) -> None:
+        """A generation runs before the first round, and again after as many rounds as there are."""
+        if not self._search.has_cases() or self.rounds_ended < self._next_generation:
+            return
+
+        def stopped(verb: str, nodes: Sequence[int]) -> contextlib.AbstractContextManager[None]:
+            rounds.wait_until(lambda: self.is_workload_ready or self._cluster.faults_over.is_set(), math.inf)
+            return rounds.stopped(verb, nodes)
+
+        self._next_generation = self.rounds_ended + min(len(self._schedule) or math.inf, len(rounds.available))
+        self.round = "of the search"
+        rounds.injector.await_heals()
+        with rounds.overtime():
+            self._search.run_generation(stopped)
+        with contextlib.suppress(NotReached):  # the next round reports a cluster that does not respond
+            rounds.recover(STALLED_MAX if self._schedule else 0)
 
     def _patiently(self, step: Callable[[], Result]) -> Result:
         """Repeats a step for as long as the brokers are too busy to respond."""

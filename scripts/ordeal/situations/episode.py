@@ -12,8 +12,10 @@ from dataclasses import dataclass
 from typing import NamedTuple, TypeVar
 
 from ordeal.defects.finding import Finding
-from ordeal.kafka import admin, codec
+from ordeal.kafka import admin, codec, versions
 from ordeal.kafka.error_codes import NOT_PERMITTED, RETRIABLE, Error, first_error, name_of
+from ordeal.situations import choices
+from ordeal.situations.choices import Choices
 from ordeal.situations.cluster import Cluster, Partition, only
 from ordeal.situations.outcomes import NotReached, NoValidResponse, Overdue, Refused, Unsupported, Violation, require
 
@@ -34,13 +36,12 @@ TOPIC_SETTINGS = {
     "retention.ms": -1,
     "retention.bytes": -1,
     "unclean.leader.election.enable": "false",
-    "compression.type": "producer",
     "message.timestamp.type": "CreateTime",
-    "index.interval.bytes": 128,
 }
 TIERED = {"remote.storage.enable": "true", "local.retention.ms": 300, "local.retention.bytes": 1}
 EARLIEST_LOCAL, EARLIEST, LATEST = -4, -2, -1  # as timestamps of ListOffsets
 OFFLOAD_WAIT_S = 4
+TOPIC, GROUP = 2, 32  # as the types of configured resources
 
 
 class Coordinator(NamedTuple):
@@ -58,6 +59,7 @@ class Reply:
     error: int
     body: codec.Values
     retried: bool  # an earlier attempt may have taken effect
+    earlier_errors: frozenset[int] = frozenset()
 
     def ok(self) -> codec.Values:
         """The request must have been valid."""
@@ -77,11 +79,29 @@ class Reply:
         return f"{self.request}: " + (f"n{self.node} returned {name_of(self.error)}" if self.error else f"accepted by n{self.node}")
 
 
+class Exchange(NamedTuple):
+    """A step of an episode. Few are ever shown, so its text is built only then."""
+
+    outcome: str
+    api: str
+    version: int
+    request: codec.Values
+
+    def __str__(self) -> str:
+        return f"{self.outcome} ({self.api} v{self.version}: {versions.shown(self.request)})"
+
+
 class Episode:
-    def __init__(self, cluster: Cluster, name: str, seed: int, variation: str = QUIET, transaction_version: int = 1):
+    def __init__(
+        self, cluster: Cluster, name: str, seed: int, variation: str = QUIET, transaction_version: int = 1, shape: Choices | None = None
+    ):
         self.cluster, self.name, self.variation, self.transaction_version = cluster, name, variation, transaction_version
-        self.random = random.Random(f"{seed} {name}")
-        self.steps: deque[str] = deque(maxlen=STEPS_KEPT)
+        self.shape: Choices = shape or {}
+        self.reseed(f"{seed} {name}")
+        self.steps: deque[str | Exchange] = deque(maxlen=STEPS_KEPT)
+        self.requests = self.rebuilt_replicas = 0
+        self.before_request: Callable[[Destination], None] = lambda _: None
+        self.is_cancelled: Callable[[], bool] = bool
         self.reusable_topic = ""  # one that an earlier episode of the situation has left without open transactions
         self.topics_created = 0
         self.is_known_defect: Callable[[Violation], bool] = lambda _: False
@@ -93,6 +113,9 @@ class Episode:
         self._destination: Destination = None  # of the latest request
         self._responders: dict[Partition, set[int]] = defaultdict(set)
 
+    def reseed(self, seed: str) -> None:
+        self.seed, self.random = seed, random.Random(seed)
+
     def close(self) -> None:
         self.cluster.in_use.pop(self.name, None)
         self.cluster.at_work.discard(self.name)
@@ -103,17 +126,18 @@ class Episode:
         partitions = [self._destination] if isinstance(self._destination, Partition) else []
         facts = (violation.property, str(violation), self._began_ns, time.monotonic_ns(), situation, violation.circumstance)
         responders = sorted(node for at in partitions for node in self._responders[at])
-        return Finding(
-            *facts, {str(at): violation.offsets for at in partitions}, responders, prefix=f"{self.name}.", steps=list(self.steps.copy())
-        )
+        steps = list(map(str, self.steps.copy()))
+        return Finding(*facts, {str(at): violation.offsets for at in partitions}, responders, prefix=f"{self.name}.", steps=steps)
 
-    def note(self, step: str) -> None:
+    def note(self, step: str | Exchange) -> None:
         if not self.steps or self.steps[-1] != step:
             self.steps.append(step)
 
     def sleep(self, seconds: float) -> None:
         if self.cluster.closed.wait(seconds):
             raise NotReached("the trial ended")
+        if self.is_cancelled():
+            raise NotReached("its time was up")
 
     def in_background(self, work: Callable[[], Result]) -> Future[Result]:
         return self._threads.submit(work)
@@ -161,7 +185,12 @@ class Episode:
 
     def call(self, to: Destination, api: str, request: codec.Values, what: str, version: int | None = None, attempts: int = 0) -> Reply:
         """Sends a request, and repeats it after retriable errors: without a limit, or up to a number of attempts."""
+        self.sleep(0)
+        self.requests += 1
+        self.before_request(to)
         count = timeouts = 0
+        errors: set[int] = set()
+        chosen = self._version_for(api, request) if version is None else version
 
         def attempt() -> Reply | None:
             nonlocal count, timeouts
@@ -170,14 +199,16 @@ class Episode:
             extended = {name: self.cluster.timeout_ms(request[name], timeouts) for name in TIMEOUT_FIELDS if name in request}
             node = self._route(to, refresh=False)
             was_calm = self.cluster.calm_since is not None
+            written = versions.written_for(api, chosen, request | extended, self.cluster.topic_ids)
             try:
-                body = self.cluster.call(node, api, request | extended, version)
+                body = versions.unbatched(api, self.cluster.call(node, api, written, chosen))
             except NoValidResponse as error:
                 require(not was_calm or api in WAIT_FOR_MEMBERS, "stalled", f"although the cluster was healthy, {error}")
                 raise
-            reply = Reply(what, node, first_error(body), body, count > 1)
+            reply = Reply(what, node, first_error(body), body, count > 1, frozenset(errors))
             if node >= 0:
-                self.note(str(reply))
+                errors.add(reply.error)
+                self.note(Exchange(str(reply), api, chosen, request))
             if isinstance(to, Coordinator) and not reply.error:
                 self._informants[to] = node
             if isinstance(to, Partition) and api in ("Produce", "Fetch") and not reply.error:
@@ -189,6 +220,20 @@ class Episode:
             return reply if count == attempts else None
 
         return self.until(attempt, Violation("stalled", f"a request kept failing although the cluster was healthy: {what}"))
+
+    def _version_for(self, api: str, request: codec.Values) -> int:
+        """An episode keeps to one version of each API, as a client does, unless a request needs a later one."""
+        self.cluster.need(api)
+        wanted = choices.value_of(self.shape, choices.VERSIONS)
+        if wanted == "usual":
+            return self.cluster.version(api)
+        equivalent = versions.equivalent(api, request, self.cluster.topic_ids, "zstd" in self.shape.values())
+        offered = [version for version in equivalent if self.cluster.offers(api, version)] or [self.cluster.version(api)]
+        share = {"oldest": 0, "newest": 1, "mixed": random.Random(f"{self.seed} {api}").random()}[wanted]
+        return offered[round(share * (len(offered) - 1))]
+
+    def has_been_served(self, by: Partition | Coordinator) -> bool:
+        return by in self._informants or by in self._responders
 
     def _route(self, to: Destination, refresh: bool) -> int:
         if to is None:
@@ -222,7 +267,7 @@ class Episode:
         if self.cluster.has_tiered_storage and "cleanup.policy" not in settings:
             settings = TIERED | dict(settings)
             self.cluster.tiered_topics.add(self.name)
-        configs = TOPIC_SETTINGS | {"min.insync.replicas": min(2, len(assignments[0]))} | dict(settings)
+        configs = TOPIC_SETTINGS | choices.topic_settings(self.shape) | {"min.insync.replicas": min(2, len(assignments[0]))} | dict(settings)
         topic = {
             "Name": self.name,
             "NumPartitions": -1,
@@ -238,8 +283,14 @@ class Episode:
         self.until(lambda: self.cluster.partitions(self.name), Violation("stalled", f"{self.name} was created, but no broker lists it"))
 
     def configure_group(self, settings: Mapping[str, object]) -> Reply:
-        configs = [{"Name": name, "Value": str(value)} for name, value in settings.items()]
-        resource = {"ResourceType": 32, "ResourceName": self.name, "Configs": configs}
+        return self._configure(GROUP, self.name, settings)
+
+    def configure_topic(self, at: Partition, settings: Mapping[str, object]) -> None:
+        self._configure(TOPIC, at.topic, settings).ok()
+
+    def _configure(self, resource_type: int, name: str, settings: Mapping[str, object]) -> Reply:
+        configs = [{"Name": key, "Value": str(value)} for key, value in settings.items()]
+        resource = {"ResourceType": resource_type, "ResourceName": name, "Configs": configs}
         return self.call(None, "IncrementalAlterConfigs", {"Resources": [resource]}, f"set {', '.join(settings)}")
 
     def partition_of(self, of: Partition | Coordinator) -> Partition:
@@ -285,27 +336,29 @@ class Episode:
         before = cluster.roles(at)
         if len(before.replicas) < 2:
             raise Unsupported("the cluster has a single broker") if len(cluster.nodes) < 2 else NotReached(f"{at} has a single replica")
-        restarted = [] if at_once or self.variation != RESTART else self._await_restart(before.replicas)
+        restarted = []
+        if self.variation == RESTART and not at_once:
+            self.variation = ELECTION  # for the episode's later failovers
+            restarted = self.await_restart(before.replicas)
         others = [node for node in self.random.sample(before.replicas, len(before.replicas)) if node != before.leader]
         if self.random.random() < 0.7:  # a re-elected leader may still have its earlier state
             others.sort(key=lambda node: node != self._former_leaders.get(at))
         self._former_leaders[at] = before.leader
-        self.make_leader(at, restarted or others)
-        if isinstance(of, Coordinator):
-            self._coordinators[of] = cluster.roles(at, refresh=False).leader
+        self.make_leader(of, restarted or others)
 
-    def _await_restart(self, nodes: Sequence[int]) -> list[int]:
+    def await_restart(self, nodes: Sequence[int]) -> list[int]:
+        """Returns those of the brokers that have restarted, or none if no round of faults does that soon."""
         cluster = self.cluster
-        self.variation = ELECTION  # for the episode's later failovers
-        before, deadline = dict(cluster.restarts), time.monotonic() + RESTART_WAIT_S * cluster.time_scale
-        while time.monotonic() < deadline and not cluster.faults_over.wait(0.1):
-            if restarted := [node for node in nodes if cluster.restarts[node] > before.get(node, 0)]:
+        before, deadline = cluster.restarts.copy(), time.monotonic() + RESTART_WAIT_S * cluster.time_scale
+        while time.monotonic() < deadline and not cluster.faults_over.is_set():
+            self.sleep(0.1)
+            if restarted := [node for node in nodes if cluster.restarts[node] > before[node]]:
                 self.note(f"{', '.join(f'n{node}' for node in restarted)} restarted")
                 return restarted
         return []
 
-    def make_leader(self, at: Partition, candidates: Sequence[int]) -> None:
-        cluster = self.cluster
+    def make_leader(self, of: Partition | Coordinator, candidates: Sequence[int]) -> None:
+        at, cluster = self.partition_of(of), self.cluster
 
         def leads() -> bool:
             roles = cluster.roles(at)
@@ -320,9 +373,11 @@ class Episode:
             self.until_configured(leads, f"no other in-sync replica of {at} was elected")
         else:
             self.during_faults(leads, "the leader changed")
+        if isinstance(of, Coordinator):
+            self._coordinators[of] = cluster.roles(at, refresh=False).leader
 
-    def replace_leader(self, at: Partition) -> None:
-        """Removes a follower's replica, adds it again, and elects it. It then knows only what the leader's log still has."""
+    def replace_leader(self, at: Partition, by_spare: bool = False) -> None:
+        """Removes a follower's replica, adds an empty one, and elects that. It then knows only what the leader's log still has."""
         self.cluster.need("AlterPartitionReassignments")
         self.cluster.in_use.pop(self.name, None)
         before = self.cluster.roles(at)
@@ -338,7 +393,9 @@ class Episode:
             return set(self.cluster.roles(at).isr) == set(replicas) == set(self.cluster.roles(at, refresh=False).replicas)
 
         others = [other for other in before.replicas if other != node]
-        for replicas in (others, [*others, node]):
+        successor = self.random.choice([spare for spare in self.cluster.nodes if spare not in before.replicas]) if by_spare else node
+        self.rebuilt_replicas += 1
+        for replicas in ([*others, successor],) if by_spare else (others, [*others, node]):
             self.until(functools.partial(has, replicas), Violation("stalled", f"the reassignment of {at} to {replicas} did not end"))
-        self.note(f"n{node} has copied {at} into an empty replica")
-        self.make_leader(at, [node])
+        self.note(f"n{successor} has copied {at} into an empty replica")
+        self.make_leader(at, [successor])

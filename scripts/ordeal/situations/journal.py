@@ -13,12 +13,14 @@ from ordeal import paths
 from ordeal.defects.explanation import Explainer, Explanation
 from ordeal.defects.finding import Finding
 from ordeal.errors import OrdealError
+from ordeal.situations.choices import Choices, Offered
 
 FILE = "situations.jsonl"
 Row = dict[str, Any]
 FIELDS: dict[str, dict[str, type]] = {
     "start": {"schema": int, "situations": dict},
     "round": {"name": str, "t": int},
+    "offered": {"choices": dict},
     "step": {"name": str},
     "failing": {"name": str},
     "minimized": {},
@@ -38,12 +40,16 @@ class Journal:
         self.has_new_finding = False  # which no known defect explains
         self.findings: Counter[str] = Counter()
         self.run, self._explainer = run, explainer or Explainer(run, "")
+        self.diagnosing = threading.Lock()  # held while an episode is repeated to find a cause
         self._lock, self._explaining = threading.Lock(), threading.Lock()
         self._append("start", schema=1, situations=catalog, has_observations=True)
 
-    def record_reached(self, situation: str, variation: str = "") -> None:
+    def record_offered(self, offered: Offered) -> None:
+        self._append("offered", choices=offered)
+
+    def record_reached(self, situation: str, variation: str = "", choices: Choices | None = None) -> None:
         self.reached[situation] += 1
-        self._append("reached", situation=situation, variation=variation)
+        self._append("reached", situation=situation, variation=variation, **({"choices": choices} if choices else {}))
 
     def record_missed(self, situation: str, why: str) -> None:
         self._append("missed", situation=situation, why=why)
@@ -55,24 +61,34 @@ class Journal:
         """The situation has shown something that may be a violation."""
         self._append("missed", situation=situation, why=why, is_undecided=True)
 
+    def dated(self, finding: Finding) -> Finding:
+        """What the brokers log from now on cannot explain the finding, however late it is recorded."""
+        if finding.unix_s:
+            return finding
+        with self._explaining:
+            return dataclasses.replace(finding, t=finding.t or time.monotonic_ns(), unix_s=time.time(), log_sizes=self._explainer.logs.read())
+
     def record_violation(self, finding: Finding, is_derived: bool = False) -> Explanation:
         """A derived violation follows from the stored observations of replication."""
         self.reached[finding.situation] += 1
+        finding = self.dated(finding)
         with self._explaining:
-            finding = dataclasses.replace(finding, t=finding.t or time.monotonic_ns(), log_sizes=self._explainer.logs.read())
             explanation = self._explainer.explain(finding)
-            self._append("violation", **finding.as_row() | {"unix_s": time.time()}, defect=explanation.defect, is_derived=is_derived)
+            self._append("violation", **finding.as_row(), defect=explanation.defect, is_derived=is_derived)
             if not explanation.accepted_by:
-                self.alarm = self.alarm or f"{finding.property}: {finding.text}"
+                self.alarm = self.alarm or f"{finding.property}: {finding.description()}"
             self.has_new_finding |= not explanation.defect
             self.findings[explanation.name_of(finding)] += 1
         return explanation
 
-    def is_known_defect(self, finding: Finding) -> bool:
+    def explain(self, finding: Finding) -> Explanation:
         """It records nothing."""
         with self._explaining:
             self._explainer.logs.read()
-            return bool(self._explainer.explain(finding).defect)
+            return self._explainer.explain(finding)
+
+    def is_known_defect(self, finding: Finding) -> bool:
+        return bool(self.explain(finding).defect)
 
     def record_round(self, name: str, topic: str) -> None:
         self._append("round", name=name, topic=topic)
@@ -94,6 +110,11 @@ class Journal:
             out.write(json.dumps({"t": time.monotonic_ns(), "event": event, **fields}) + "\n")
 
 
+def _are_choices(choices: Any, is_offer: bool) -> bool:
+    lists = [values if is_offer else [values] for values in dict.values(choices)]
+    return all(isinstance(values, list) and all(isinstance(one, str) for one in values) for values in lists)
+
+
 def read_events(run: Path) -> list[Row]:
     """An interrupted trial may have left no file, or an incomplete last line. Neither has the event `end`."""
     path, events = run / FILE, list[Row]()
@@ -106,6 +127,8 @@ def read_events(run: Path) -> list[Row]:
             valid = valid and (event["event"] == "start") == (not events) and event.get("schema", 1) == 1
             if valid and event["event"] == "violation":
                 Finding.of_row(event)
+            elif valid and "choices" in event:
+                valid = _are_choices(event["choices"], is_offer=event["event"] == "offered")
         except (ValueError, LookupError, TypeError, RecursionError):
             valid = False
         if valid:

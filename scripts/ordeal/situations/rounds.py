@@ -28,6 +28,7 @@ class Rounds:
         self.injector, self._cluster, self._servers = injector, cluster, servers
         self._seed, self._random = seed, random.Random(seed)
         self._outages = itertools.cycle([verb for verb in (POWER_CUT, POWER_CUT, "proc.kill") if verb in injector.verbs])
+        self._time_is_up = cluster.faults_over
         self.available = available(len(cluster.nodes), injector.verbs)
         self._victims = itertools.cycle(self._random.sample(cluster.nodes, len(cluster.nodes)))
         self._mixed = plans.parse(catalog.plan_text("mixed").encode(), "mixed").fields["random"]["choose"]
@@ -167,6 +168,28 @@ class Rounds:
                 active.enter_context(self._faults(fault | {"seed": self._random.randrange(2**31)}))
                 self.wait(self._random.uniform(0.5, 1.5))
 
+    @contextlib.contextmanager
+    def stopped(self, verb: str, nodes: Sequence[int]) -> Iterator[None]:
+        """Keeps one broker or all of them down."""
+        fault = of_processes(verb, hosts(nodes))
+        if len(nodes) == 1:
+            with self._absent(nodes[0], fault):
+                yield
+        else:
+            with self._cluster.failing(), self._faults(fault):
+                self._cluster.outages += 1
+                yield
+        self._cluster.restarts.update(nodes)
+
+    @contextlib.contextmanager
+    def overtime(self) -> Iterator[None]:
+        """Faults can go on beyond the trial's time, and the trial waits for their end."""
+        self._time_is_up = self._cluster.closed
+        try:
+            yield
+        finally:
+            self._time_is_up = self._cluster.faults_over
+
     def recover(self, stalled_max: int) -> None:
         """Waits for full ISRs. The end of the trial reports a cluster that does not recover."""
         self.wait_until(lambda: self.walk.under_replicated() <= stalled_max, RECOVERY_S * self._cluster.time_scale**0.5)
@@ -183,7 +206,7 @@ class Rounds:
 
     def wait(self, seconds: float, since: float | None = None) -> None:
         elapsed_s = 0 if since is None else time.monotonic() - since
-        if self._cluster.faults_over.wait(seconds * self._cluster.time_scale**0.5 - elapsed_s):
+        if self._time_is_up.wait(seconds * self._cluster.time_scale**0.5 - elapsed_s):
             raise TimeIsUp
 
     def wait_until(self, holds: Callable[[], bool], limit_s: float) -> None:

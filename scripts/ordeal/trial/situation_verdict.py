@@ -8,12 +8,13 @@ from pathlib import Path
 from ordeal.defects.explanation import Explainer, Explanation
 from ordeal.defects.finding import Finding
 from ordeal.defects.table import KNOWN_DEFECTS
-from ordeal.situations import catalog
+from ordeal.situations import catalog, choices
 from ordeal.situations.journal import FILE
 from ordeal.situations.replication import observations, wire
 from ordeal.situations.replication.checks import COMPARED
 from ordeal.trial.verdict_builder import Row, VerdictBuilder
 
+STEPS_SHOWN = 16
 EXAMPLES = 3  # per finding and property
 AREA = {"title": "Situations", "says": "the brokers respond correctly in rare states of the protocol"}
 # The properties that the checker does not have.
@@ -29,6 +30,8 @@ PROPERTIES = {
     "diverged-replicas": "the in-sync replicas have the same record at each committed offset",
     "forgotten-topic": "a broker that has listed a topic never reports it as unknown",
     "wrong-table": "a compacted partition yields the last committed value of each key",
+    "changed-response": "a disturbance that loses no committed data, a codec or a request version changes no response",
+    "forgotten-producer": "a partition knows each producer of which it has a record",
     "uncommitted-offset": "a group's offset is the one that was committed last",
 }
 
@@ -44,10 +47,20 @@ def apply(
         _add_doubts(verdict, rows, events, required)
         _add_turned_off(verdict, rows, events)
         verdict.add("situations", *rows.values())
+        _add_coverage(verdict, events)
         if unchecked and events[-1]["event"] == "end":
             verdict.doubt(f"the observations of {unchecked[0]} are missing or incomplete")
     if not any(event["event"] == "end" for event in events):
         verdict.doubt(f"the situations were not completed, or {FILE} is incomplete")
+
+
+def shortest_case(verdict: Row) -> list[str]:
+    """Returns the terminal's lines for the first generated case that has failed and was reduced."""
+    for violation in verdict.get("violations", []):
+        if violation["status"] == "violated" and violation.get("situation") in catalog.AREAS["search"] and violation.get("needs"):
+            steps = [f"{number}. {step}" for number, step in enumerate(violation["steps"], 1)]
+            return [f"the shortest case that was found has {len(steps)} steps:", *steps[-STEPS_SHOWN:]]
+    return []
 
 
 def _findings(run: Path, events: list[Row]) -> tuple[list[Finding], list[str]]:
@@ -98,6 +111,12 @@ def _add_doubts(verdict: VerdictBuilder, rows: dict[str, Row], events: list[Row]
         doubt(rows, f"no situation was reached: {next(iter(rows.values()))['why']}")
 
 
+def _add_coverage(verdict: VerdictBuilder, events: list[Row]) -> None:
+    if offered := [event["choices"] for event in events if event["event"] == "offered"]:
+        pairs, missing = choices.coverage(offered, (event.get("choices", {}) for event in events if event["event"] == "reached"))
+        verdict.set_coverage({"pairs": pairs, "covered": pairs - len(missing), "missing": missing})
+
+
 def _add_turned_off(verdict: VerdictBuilder, rows: dict[str, Row], events: list[Row]) -> None:
     names: dict[str, dict[str, None]] = defaultdict(dict)
     for event in (event for event in events if event.get("option") and event.get("situation") in rows):
@@ -126,13 +145,13 @@ def _add_violations(verdict: VerdictBuilder, explained: list[tuple[Finding, Expl
         if count := counts.pop(name, 0):
             known = f"known defect {explanation.defect}; " if explanation.defect else ""
             times = "once" if count == 1 else f"{count} times, first"
-            verdict.fail(f"{finding.property}: {finding.text} ({known}{times} in {finding.situation})")
+            verdict.fail(f"{finding.property}: {finding.description()} ({known}{times} in {finding.situation})")
 
 
 def _violation(finding: Finding, explanation: Explanation, description: str, faults: list[Row]) -> Row:
     end = finding.t
     active = [one["id"] for one in faults if (one.get("begin_ns") or end) < end and (one.get("heal_ns") or end) > finding.since]
-    story = [finding.text, f"situation {finding.situation}: {description}"]
+    story = [finding.description(), f"situation {finding.situation}: {description}"]
     if explanation.defect:
         story.append(f"this is the known defect {explanation.defect}: {KNOWN_DEFECTS[explanation.defect].summary}")
     return (
@@ -143,7 +162,7 @@ def _violation(finding: Finding, explanation: Explanation, description: str, fau
             "story": story,
         }
         | {"operations": [], "records": [], "trace": [], "from_ns": finding.since, "to_ns": end, "faults": active}
-        | {"situation": finding.situation, "defect": explanation.defect or None, "steps": finding.steps}
+        | {"situation": finding.situation, "defect": explanation.defect or None, "steps": finding.steps, "needs": finding.needs}
     )
 
 

@@ -14,7 +14,7 @@ from ordeal.app.declared import guarantees
 from ordeal.errors import HARNESS, USAGE, VERDICT_CODES, OrdealError, usage
 from ordeal.reports.files import unlinked
 from ordeal.terminal import Terminal, seconds
-from ordeal.trial import availability, harness_verdict
+from ordeal.trial import availability, harness_verdict, situation_verdict
 
 COLOURS = {"pass": "green", "fail": "red", "unknown": "yellow"}
 STORY_WIDTH, STEPS_SHOWN, REASONS_SHOWN = 100, 8, 7
@@ -159,6 +159,7 @@ def _details(kind: str, verdict: dict) -> list[str]:
         lines += violation.get("story", [])[1:None if "inputs" in violation else 6]
         if violation.get("faults") and "inputs" not in violation:  # the story of a program's has them
             lines.append(f"plan steps active then: {', '.join(violation['faults'])}")
+    lines += situation_verdict.shortest_case(verdict)
     if len(broken) > 1:
         lines.append("also violated: " + "; ".join(v.get("title", v.get("property", "?")) for v in broken[1:4]))
     lines += [f"step {step['name']}: {step['outcome']}" for step in verdict.get("app_steps", []) if step["violated"]][:STEPS_SHOWN]

@@ -9,7 +9,7 @@ from ordeal.defects.finding import Finding
 
 Row = dict[str, Any]
 Status = Literal["violated", "unknown", "allowed"]
-OF_EXAMPLE = ("property", "situation", "text", "since", "t", "offsets", "prefix", "steps", "step_times", "unix_s")
+OF_EXAMPLE = ("property", "situation", "text", "since", "t", "offsets", "prefix", "steps", "step_times", "needs", "unix_s")
 
 
 @dataclass
@@ -50,6 +50,9 @@ class VerdictBuilder:
     def add(self, section: Literal["notes", "situations", "turned_off", "next"], *items: object) -> None:
         if items:
             self._document.setdefault(section, []).extend(items)
+
+    def set_coverage(self, of_choices: Row) -> None:
+        self._document["choices"] = of_choices
 
     def add_finding(self, finding: Finding, explanation: Explanation, status: Status, count: int = 1, listed_round: str = "") -> None:
         """One violation that is not accepted decides the status of its group."""

@@ -1,7 +1,7 @@
 """A consumer group's offsets, and members of both rebalance protocols."""
 
 import struct
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 
 from ordeal.kafka import codec, primitives
 from ordeal.kafka.error_codes import Error
@@ -16,6 +16,8 @@ REJOIN = (Error.REBALANCE_IN_PROGRESS, Error.ILLEGAL_GENERATION, Error.UNKNOWN_M
 
 
 class Member:
+    commit_version: int | None = None
+
     def __init__(self, group: "Group", name: str, instance: str | None = None):
         self.name, self.instance = name, instance
         self.id, self.epoch = "", 0  # with the classic protocol, the epoch is the generation
@@ -42,7 +44,7 @@ class Group:
 
     def commit(self, offset: int, member: Member | None = None, partition: int = TESTED, attempts: int = 0) -> Reply:
         what = f"commit offset {offset} of partition {partition}" + (f" as member {member.name}, epoch {member.epoch}" if member else "")
-        return self.call("OffsetCommit", what, self.commit_fields(offset, member, partition), attempts=attempts)
+        return self.call("OffsetCommit", what, self.commit_fields(offset, member, partition), member and member.commit_version, attempts)
 
     def fetch(self, stable: bool, partition: int = TESTED, attempts: int = 0) -> Reply:
         fields = {"Topics": [{"Name": self.topic, "PartitionIndexes": [partition]}], "RequireStable": stable}
@@ -81,7 +83,7 @@ def _partitions_in(assignment: bytes) -> frozenset[int]:
 
 
 class ClassicMember(Member):
-    """As the group's leader, it assigns every partition to itself."""
+    """As the group's leader, it assigns every partition to itself by default."""
 
     rebalance_ms = 1500
 
@@ -97,9 +99,11 @@ class ClassicMember(Member):
             return self.join()
         return self._succeeded(reply)
 
-    def sync(self) -> bool:
-        everything = self._with_topic(struct.pack(f">{1 + len(PARTITIONS)}i", len(PARTITIONS), *PARTITIONS))
-        fields = {"ProtocolType": "consumer", "ProtocolName": "range", "Assignments": [{"MemberId": self.id, "Assignment": everything}]}
+    def sync(self, assigned: Mapping[str, Collection[int]] | None = None) -> bool:
+        """`assigned` has the partitions by member id."""
+        encoded = {to: struct.pack(f">{1 + len(some)}i", len(some), *some) for to, some in (assigned or {self.id: PARTITIONS}).items()}
+        assignments = [{"MemberId": to, "Assignment": self._with_topic(partitions)} for to, partitions in encoded.items()]
+        fields = {"ProtocolType": "consumer", "ProtocolName": "range", "Assignments": assignments}
         reply = self._call("SyncGroup", "syncs", GenerationId=self.epoch, GroupInstanceId=self.instance, **fields)
         if not reply.error and (assignment := primitives.to_bytes(reply.body["Assignment"] or "")):
             self.owned = _partitions_in(assignment)
@@ -136,6 +140,7 @@ class ConsumerMember(Member):
     """A member of KIP-848. It takes new partitions at once, and gives up others only in revoke()."""
 
     assigned: frozenset[int] = frozenset()
+    commit_version = 9  # earlier ones are rejected
 
     def heartbeat(self) -> Reply:
         episode, topic = self._group.episode, self._group.topic

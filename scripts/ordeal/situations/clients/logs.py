@@ -2,14 +2,16 @@
 
 import contextlib
 import itertools
+import random
 import time
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from ordeal.defects.finding import Circumstance
-from ordeal.kafka import batches, codec
+from ordeal.kafka import batches, codec, versions
 from ordeal.kafka.error_codes import Error
+from ordeal.situations import choices
 from ordeal.situations.cluster import Partition, only
 from ordeal.situations.episode import Episode, Reply
 from ordeal.situations.outcomes import NotReached, Overdue, Violation, require
@@ -19,6 +21,7 @@ ABORT_MARKER, COMMIT_MARKER = "hex:00000000", "hex:00000001"
 FILLER = "filler"  # the key of records that only move the end of the log
 FOLLOWER_FETCH = 11  # from this version on, a consumer may fetch from any replica
 COMPACTED = {"cleanup.policy": "compact", "segment.ms": 100, "min.cleanable.dirty.ratio": 0, "delete.retention.ms": 100}
+LARGE_HEADER_BYTES = 2500  # in hexadecimal, a record is then larger than a page and than the usual index interval
 
 
 class Record(NamedTuple):
@@ -30,6 +33,21 @@ class Record(NamedTuple):
 def batch_of(entries: Mapping[str, str | None], **header: object) -> Batch:
     records = [{"Key": key, "Value": value} for key, value in entries.items()]
     return {"Records": records, "BaseTimestamp": int(time.time() * 1000), **header}
+
+
+def shaped(batch: Batch, shape: choices.Choices) -> Batch:
+    """Compresses the batch, and adds headers that depend only on the key, so that a retry has the same ones."""
+    size = choices.value_of(shape, choices.HEADERS)
+
+    def with_headers(record: Batch) -> Batch:
+        headers = {"key": record["Key"], "null": None, "": ""}
+        if size == "large":
+            headers["large"] = random.Random(record["Key"] or "").randbytes(LARGE_HEADER_BYTES).hex()
+        return record | {"Headers": headers}
+
+    if size != choices.NONE:
+        batch = batch | {"Records": list(map(with_headers, batch["Records"]))}
+    return ({"Codec": shape[choices.CODEC]} if choices.CODEC in shape else {}) | batch
 
 
 def keys_of(*written: Batch) -> list[str]:
@@ -77,12 +95,14 @@ def ended_by_repeated_marker(log: Sequence[Batch]) -> set[str]:
 class Log:
     """The part of a partition that one episode writes."""
 
-    def __init__(self, episode: Episode, at: Partition):
+    def __init__(self, episode: Episode, at: Partition, is_empty: bool = False):
         self.at = at
         self._episode = episode
         self._numbers = itertools.count(1)
+        self.fetch_limit = int(choices.value_of(episode.shape, choices.FETCH_LIMIT))
         self.end = 0  # all acknowledged records are below it
-        self.start = self.fill()
+        self._acknowledged: dict[int, Batch] = {}  # the records, by offset
+        self.start = 0 if is_empty else self.fill()
 
     def new_entries(self) -> dict[str, str]:
         keys = [f"p{self.at.number}r{next(self._numbers)}" for _ in range(self._episode.random.randint(1, 3))]
@@ -97,14 +117,18 @@ class Log:
         node: int = 0,
         acks: int = -1,
     ) -> Reply:
+        batch = shaped(batch, self._episode.shape)
         topics = [{"Name": self.at.topic, "PartitionData": [{"Index": self.at.number, "Records": batch}]}]
         request = {"TransactionalId": transactional_id, "Acks": acks, "TimeoutMs": 2000, "TopicData": topics}
         sender = (
             " as producer {ProducerId}, epoch {ProducerEpoch}, sequence {BaseSequence}".format(**batch) if "ProducerId" in batch else ""
         )
-        reply = self._episode.call(node or self.at, "Produce", request, f"write {', '.join(keys_of(batch))}{sender}", version, attempts)
+        what = f"write {versions.shown(keys_of(batch)).strip('[]')}{sender}"
+        reply = self._episode.call(node or self.at, "Produce", request, what, version, attempts)
         if not reply.error and acks == -1:
             self.end = max(self.end, offset_of(reply) + len(batch["Records"]))
+            for offset, record in enumerate(batch["Records"], offset_of(reply)):
+                self._acknowledged.setdefault(offset, {"Timestamp": batch["BaseTimestamp"]} | record)
         return reply
 
     def fill(self) -> int:
@@ -121,7 +145,20 @@ class Log:
         fetched = only(response, "Responses", "Partitions")
         if not fetched["Records"]:  # a replica that no longer leads may be behind
             self._episode.cluster.roles(self.at)
+        for batch in complete_batches(fetched):
+            for record in batch["Records"]:
+                self._require_unchanged(batch["BaseOffset"] + record["OffsetDelta"], record)
         return fetched
+
+    def _require_unchanged(self, offset: int, record: Batch) -> None:
+        """Another key at the offset is a lost write, which the caller's checks name."""
+        written = self._acknowledged.get(offset)
+        if written and written["Key"] == record["Key"]:
+            expected = written | {"Headers": [list(pair) for pair in written["Headers"].items()] if "Headers" in written else None}
+            for field in ("Value", "Timestamp", "Headers"):
+                if record.get(field) != expected[field]:
+                    was, now = versions.shown(expected[field]), versions.shown(record.get(field))
+                    raise Violation("corrupt-value", f"offset {offset} of {self.at} was written with {field}={was}, but is read with {now}")
 
     def read(self, start: int | None = None, node: int = 0) -> list[Record]:
         """Returns the committed records."""
@@ -136,7 +173,7 @@ class Log:
         def read_on() -> bool:
             nonlocal position, blocked
             while position <= last:
-                fetched = self.fetch(position, self._episode.random.choice((200, 1 << 20)), node)
+                fetched = self.fetch(position, self.fetch_limit, node)
                 end = max((batch["BaseOffset"] + batch["LastOffsetDelta"] + 1 for batch in complete_batches(fetched)), default=0)
                 if end <= position:
                     blocked = fetched["HighWatermark"] > position >= fetched["LastStableOffset"]
@@ -222,4 +259,8 @@ class Log:
 
 
 def logs(episode: Episode, count: int = 1, settings: Mapping[str, object] | None = None, replicas: int = 3) -> list[Log]:
-    return [Log(episode, at) for at in episode.topic(count, settings, replicas)]
+    is_reused = settings is None and episode.reusable_topic
+    partitions = episode.topic(count, settings, replicas)
+    if is_reused and episode.cluster.version("IncrementalAlterConfigs") >= 0:
+        episode.configure_topic(partitions[0], choices.topic_settings(episode.shape))
+    return [Log(episode, at) for at in partitions]

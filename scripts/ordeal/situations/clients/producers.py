@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from typing import Self
 
 from ordeal.kafka.error_codes import Error
+from ordeal.situations import choices
 from ordeal.situations.clients.groups import Group, Member
 from ordeal.situations.clients.logs import Batch, Log, batch_of
 from ordeal.situations.cluster import Partition
@@ -24,6 +25,8 @@ class Producer:
             coordinator, "InitProducerId", request, f"initialize {coordinator.key if coordinator else 'a producer'}"
         ).ok()
         self.id, self.epoch = response["ProducerId"], response["ProducerEpoch"]
+        if not coordinator:
+            self.epoch += int(choices.value_of(episode.shape, choices.PRODUCER_EPOCH))
         self.sequences: Counter[Partition] = Counter()
         self._episode = episode
 
@@ -52,7 +55,8 @@ class Producer:
 class Transactional(Producer):
     def __init__(self, episode: Episode, name: str = "a", timeout_ms: int = 0):
         self.coordinator = Coordinator(f"{episode.name}.{name}", 1)
-        super().__init__(episode, self.coordinator, timeout_ms or 120_000 * episode.cluster.time_scale)
+        self._timeout_ms = timeout_ms or 120_000 * episode.cluster.time_scale
+        super().__init__(episode, self.coordinator, self._timeout_ms)
         self._versions = VERSION_2 if episode.transaction_version == 2 else {}
         self._added: frozenset[Partition] = frozenset()
         self._attempts = 0
@@ -83,10 +87,20 @@ class Transactional(Producer):
         transactional = batch | {"Transactional": True}
         return self.add(log) or log.produce(transactional, self.coordinator.key, self._versions.get("Produce"), self._attempts)
 
+    def reinitialize(self) -> Reply:
+        """Gets a new epoch without becoming another instance (KIP-360)."""
+        reply = self._call("InitProducerId", "get a new epoch", {"TransactionTimeoutMs": self._timeout_ms})
+        if not reply.error:
+            self.id, self.epoch, self.sequences = reply.body["ProducerId"], reply.body["ProducerEpoch"], Counter()
+        return reply
+
     def stage(self, group: Group, offset: int, member: Member | None = None) -> Reply:
+        return self.stage_fields(group, group.commit_fields(offset, member), f"stage offset {offset}")
+
+    def stage_fields(self, group: Group, fields: Mapping[str, object], what: str = "stage offsets") -> Reply:
         if not self._versions and (reply := self._call("AddOffsetsToTxn", "add the group", {"GroupId": group.coordinator.key})).error:
             return reply
-        return self._call("TxnOffsetCommit", f"stage offset {offset}", group.commit_fields(offset, member), group.coordinator)
+        return self._call("TxnOffsetCommit", what, fields, group.coordinator)
 
     def end(self, commit: bool) -> Reply:
         reply = self._call("EndTxn", "commit" if commit else "abort", {"Committed": commit})

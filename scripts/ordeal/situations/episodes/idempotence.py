@@ -10,6 +10,7 @@ from ordeal.situations.episode import Episode
 from ordeal.situations.outcomes import NotReached, require
 
 IN_FLIGHT = 5
+MESSAGE_MAX_BYTES = 20_000  # more than a batch with large headers
 
 
 def _retry(log: Log, batch: Batch, offset: int, has_failed: Callable[[], bool] = lambda: False) -> None:
@@ -116,11 +117,12 @@ def sequence_wraps(episode: Episode) -> None:
 
 def rejected_batch(episode: Episode) -> None:
     """A batch is corrupted in transit or is too large, and the producer uses its sequence numbers again."""
-    (log,), producer = logs(episode, settings={"max.message.bytes": 1000}), Producer(episode)
+    (log,), producer = logs(episode, settings={"max.message.bytes": MESSAGE_MAX_BYTES}), Producer(episode)
     first, second, third = producer.write(log), producer.batch(log), producer.batch(log)
     require(log.produce(second | {"Crc": 1}).rejected(), "corrupt-value", f"{log.at} accepted a batch with a wrong checksum")
     producer.write(log, second)
-    if not log.produce(third | {"Records": [*third["Records"], {"Key": "large", "Value": "x" * 2000}]}).rejected():
+    large = {"Key": "large", "Value": episode.random.randbytes(2 * MESSAGE_MAX_BYTES).hex()}  # even when it is compressed
+    if not log.produce(third | {"Records": [*third["Records"], large]}).rejected():
         raise NotReached("the broker does not enforce max.message.bytes")
     episode.vary(log.at)
     log.expect(keys_of(first, second, producer.write(log, third)))
@@ -134,8 +136,8 @@ def retry_after_deletion(episode: Episode) -> None:
     batch, offset = _written(log, producer, 2)[-1]
     log.delete_records(log.end)
     again = offset_of(log.produce(batch))
-    if has_failed():  # a replica that restarts or catches up knows only the remaining records
-        raise NotReached("a broker failed in between")
+    if has_failed() or episode.rebuilt_replicas:  # a replica that restarts or catches up knows only the remaining records
+        raise NotReached("a broker failed in between, or a replica was rebuilt")
     require(again == offset, "duplicate", f"the retry of the deleted batch at offset {offset} of {log.at} got the offset {again}")
 
 

@@ -131,9 +131,7 @@ class Roles:
 
     def _batch(self, batch: dict[str, Any], api: str, final: bool) -> dict[str, Any]:
         found = {name: self._one(None, name, value, api, final) for name, value in batch.items() if name != "Records"}
-        if isinstance(batch.get("Records"), list):
+        if "Records" in batch:
             found["Records"] = [{name: self._one(None, name, value, api, final) if not isinstance(value, list) else self._renamed(value)
                                  for name, value in record.items()} for record in batch["Records"]]  # fmt: skip
-        elif "Records" in batch:
-            found["Records"] = batch["Records"]
         return found

@@ -1,0 +1,1 @@
+"""Generates sequences of requests, and runs each with and without disturbances, which must change no response."""

@@ -1,0 +1,70 @@
+"""Producers of a compacted partition. Compaction may remove anything but the last committed value of each key."""
+
+import contextlib
+import random
+from collections.abc import Mapping
+from typing import ClassVar
+
+from ordeal.defects.finding import Circumstance
+from ordeal.kafka.differences import ABSENT
+from ordeal.situations import choices
+from ordeal.situations.clients.logs import COMPACTED, FOLLOWER_FETCH
+from ordeal.situations.outcomes import NotReached
+from ordeal.situations.search.operations.logs import OF_LOGS, TrackedLog, Writer, summary
+from ordeal.situations.search.operations.transactions import TransactionClients
+from ordeal.situations.search.run import Difference, View
+
+COMPACTION = "a compaction"
+KEYS = "abc"
+HELD = {"min.compaction.lag.ms": 86_400_000}  # so that only a disturbance compacts
+PASSES = 2  # the first one leaves tombstones and markers
+BLOCKED_PASS_S = 0.5  # the cleaner's interval, twice and more
+
+
+class TableClients(TransactionClients):
+    OPERATIONS: ClassVar[Mapping[str, float]] = {
+        "write": 8, "write_plain": 3, "write_in_transaction": 5, "end": 6, "retry": 1.5, "skip_sequence": 0.5, "bump_epoch": 0.5,
+        "write_in_old_epoch": 0.5, "read": 2, "look_up_ends": 0.5, "look_up_epoch": 1, "describe_producers": 0.5,
+    }  # fmt: skip
+    CHECKS = ("read", "retry", "look_up_epoch", "describe_producers", "skip_sequence", "end", "read")
+    DISTURBANCES = (*OF_LOGS, COMPACTION)
+    PARTITIONS = 1
+    SETTINGS: ClassVar[Mapping[str, object]] = {key: value for key, value in COMPACTED.items() if key != "segment.ms"} | HELD
+    TOMBSTONES = 9
+    RETRIED_BATCHES = 1  # compaction retains only the last batch of a producer
+
+    def new_key(self, number: int, chance: random.Random) -> str:
+        return chance.choice(KEYS)
+
+    def any_writer(self, chance: random.Random) -> Writer | None:
+        idempotent = [writer for name, writer in self.writers.items() if name not in self.transactional]
+        return chance.choice(idempotent) if idempotent else None
+
+    def compact(self) -> None:
+        (log,) = self.logs
+        self.run.configure_topic(log.at, {"segment.ms": COMPACTED["segment.ms"], "min.compaction.lag.ms": 0})
+        for _ in range(PASSES):
+            if self.consumable(log) == len(log.offsets):
+                log.compact()
+            else:  # nothing shows the progress before an open transaction
+                log.fill()
+                self.run.pause(BLOCKED_PASS_S)
+        self.run.configure_topic(log.at, {"segment.ms": choices.value_of(self.run.shape, "segment.ms"), **HELD})
+
+    def compare_records(self, log: TrackedLog, first: int, isolation: int) -> None:
+        def view(node: int = 0) -> View:
+            ends, records = log.records(first, isolation=1, node=node)
+            last = {record["Key"]: (offset, record) for offset, record in sorted(records.items())}
+            present = {key: pair for key, pair in last.items() if pair[1]["Value"] is not None}
+            return ends | {f"key {key}": f"{summary(record)}, record {log.position(at)}" for key, (at, record) in present.items()}
+
+        try:
+            self.run.compare("Fetch", f"read the table in {log.at} from record {first}", view)
+        except Difference as difference:
+            if self.has_failed() and self.run.cluster.version("Fetch") >= FOLLOWER_FETCH:
+                with self.run.uncompared(), contextlib.suppress(NotReached):  # the difference is reported in any case
+                    roles = self.run.cluster.roles(log.at)
+                    others = (view(node) for node in roles.isr if node != roles.leader)
+                    if any(other.get(difference.field, ABSENT) == difference.expected for other in others):
+                        difference.circumstance = Circumstance.REPLICA_WAS_ABSENT
+            raise

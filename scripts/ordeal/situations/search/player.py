@@ -1,0 +1,180 @@
+"""Runs a case once, either with its disturbances and choices, or plainly."""
+
+import contextlib
+import dataclasses
+import itertools
+import random
+import time
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+
+from ordeal.defects.finding import Finding
+from ordeal.situations import disturbances
+from ordeal.situations.choices import Choices
+from ordeal.situations.cluster import Cluster, Partition
+from ordeal.situations.disturbances import ELECTION, RESTART, RETURN
+from ordeal.situations.episode import OFFLOAD, TOPIC_PREFIX, Coordinator
+from ordeal.situations.faults import hosts
+from ordeal.situations.outcomes import NotReached, Overdue, Unserved, Violation
+from ordeal.situations.search import rules
+from ordeal.situations.search.cases import START, STOP, Case
+from ordeal.situations.search.operations.base import RELOAD, Clients
+from ordeal.situations.search.operations.logs import DELETION, LogClients
+from ordeal.situations.search.operations.tables import COMPACTION, TableClients
+from ordeal.situations.search.restarts import Ticket
+from ordeal.situations.search.run import Difference, Run, View
+
+CLEAN_UP_S, POLL_S = 2, 0.1
+RECORD_AGE_MS = 3_600_000  # so that no timestamp of a record can be taken for the broker's own time
+
+
+@dataclass
+class Failure:
+    case: Case  # up to the step that failed
+    place: tuple[str, ...]  # failures with the same place count as the same
+    finding: Finding
+    expected: list[View]  # the responses of the plain run up to there; empty if the failure needs no comparison
+    durations: dict[int, float]  # of the disturbances, by the number of the step
+
+
+class Player:
+    def __init__(self, run: Run, case: Case, first_timestamp: int, is_over: Callable[[], bool]):
+        self.run, self.case = run, case
+        self.ticket: Ticket | None = None  # while it waits for a restart, or a broker is down
+        self._first_timestamp, run.is_cancelled = first_timestamp, is_over
+        self._durations: dict[int, float] = {}
+
+    def play_plainly(self, pauses: Mapping[int, float] | None = None) -> Failure | None:
+        """Raises NotReached if the run cannot be completed. `pauses` replace the disturbances."""
+        return self._play(lambda _, number: self.run.pause((pauses or {}).get(number, 0)))
+
+    def play_disturbed(self) -> Failure | None:
+        """Raises NotReached if the run cannot be completed, or if a retry may explain its difference."""
+        self.run.variation = OFFLOAD  # if the topic is tiered, a replica is rebuilt from tiered storage
+        return self._play(self._disturb)
+
+    def _play(self, disturb: Callable[[Clients, int], None]) -> Failure | None:
+        run = self.run
+        with contextlib.closing(run), contextlib.ExitStack() as cleanup:
+            cleanup.callback(self._delete_topic)
+            done = 0
+            try:
+                with run.uncompared():
+                    clients = self.case.clients(run, self._first_timestamp)
+                    cleanup.callback(self._close, clients)
+                    clients.await_leaders()
+                for done, step in enumerate(self.case.steps, 1):
+                    if self.case.is_disturbance(step):
+                        began = time.monotonic()
+                        with run.uncompared():
+                            disturb(clients, done - 1)
+                        self._durations[done - 1] = time.monotonic() - began
+                    else:
+                        getattr(clients, step.verb)(random.Random(step.seed))
+            except (Difference, Violation, Unserved) as error:
+                return self._failure(error, self.case._replace(steps=self.case.steps[:done]))
+        return None
+
+    def _failure(self, error: Difference | Violation | Unserved, case: Case) -> Failure:
+        run, step = self.run, case.steps[-1] if case.steps else None
+        place: tuple[str, ...]
+        if isinstance(error, Overdue):
+            violation, place, expected = Violation(error.violated, str(error)), (), []
+        elif isinstance(error, Violation):
+            violation, place, expected = error, (), []
+        elif not step or case.is_disturbance(step) or not run.is_compared:
+            raise error
+        elif run.is_ambiguous:
+            raise NotReached("a retried request may have taken effect twice")
+        elif isinstance(error, Difference):
+            violation, place, expected = rules.violation_of(step.verb, error), error.place(), run.expected_so_far()
+        else:
+            violation, place, expected = Violation(error.violated, str(error)), (), run.expected_so_far()
+        finding = dataclasses.replace(run.finding(case.subject, violation), steps=list(map(str, run.lines)))
+        return Failure(case, (violation.property, violation.circumstance, *place), finding, expected, self._durations)
+
+    def _disturb(self, clients: Clients, number: int) -> None:
+        run, step = self.run, self.case.steps[number]
+        run.random = random.Random(step.seed)
+        leaders: list[Partition | Coordinator] = [*clients.partitions, *clients.coordinators]
+        if step.verb not in (STOP, START, RESTART):
+            run.lines.append(f"disturbance: {step.verb}")
+        if step.verb in (STOP, RESTART):
+            self._await_stop()
+        if step.verb in (START, RESTART):
+            self._await_start(leaders)
+        elif step.verb in (ELECTION, RELOAD, RETURN):
+            for of in {ELECTION: clients.partitions, RELOAD: clients.coordinators, RETURN: leaders}[step.verb]:
+                disturbances.OF_ANY_LEADER[RETURN if step.verb == RETURN else ELECTION](run, of)
+        elif step.verb in disturbances.OF_OWN_PARTITION:
+            for at in clients.partitions:
+                disturbances.OF_OWN_PARTITION[step.verb](run, at)
+        elif step.verb == DELETION and isinstance(clients, LogClients):
+            clients.delete_consumed()
+        elif step.verb == COMPACTION and isinstance(clients, TableClients):
+            clients.compact()
+        else:
+            assert step.verb == STOP
+        clients.await_leaders()
+
+    def _await_stop(self) -> None:
+        ticket = self.ticket = Ticket(self.case.restart)
+        while not ticket.nodes:
+            self.run.sleep(POLL_S)
+        self.run.lines.append(f"disturbance: {ticket.restart.fault} of {hosts(ticket.nodes)}")
+        self.run.forget_coordinators()
+
+    def _await_start(self, leaders: list[Partition | Coordinator]) -> None:
+        """A broker that has restarted then leads everything, so that each response comes from what it has recovered."""
+        if not (ticket := self.ticket):
+            return
+        run, cluster = self.run, self.run.cluster
+        ticket.released.set()
+        while not ticket.has_ended:
+            run.sleep(POLL_S)
+        self.ticket = None
+        run.lines.append(f"disturbance: start of {hosts(ticket.nodes)}")
+        for node in ticket.nodes:
+            run.call(node, "ApiVersions", {"ClientSoftwareName": "ordeal", "ClientSoftwareVersion": "1"}, "replace the lost connections")
+        for of in leaders if cluster.elects and len(ticket.nodes) < len(cluster.nodes) else ():
+            if restarted := [node for node in ticket.nodes if node in cluster.roles(run.partition_of(of)).replicas]:
+                run.make_leader(of, restarted)
+
+    def _close(self, clients: Clients) -> None:
+        if self.ticket:
+            self.ticket.released.set()
+            self.ticket = None
+        deadline = time.monotonic() + CLEAN_UP_S * self.run.cluster.time_scale
+        self.run.is_cancelled = lambda: time.monotonic() > deadline
+        with self.run.uncompared(), contextlib.suppress(NotReached):  # what remains only takes space, or times out
+            clients.close()
+
+    def _delete_topic(self) -> None:
+        """The deletion of a tiered topic can block Apache Kafka for minutes (docs/evidence/findings.md)."""
+        cluster: Cluster = self.run.cluster
+        if self.run.topics_created and self.run.name not in cluster.tiered_topics:
+            with contextlib.suppress(NotReached):  # a topic that remains only takes space
+                cluster.call(cluster.controller(), "DeleteTopics", {"TopicNames": [self.run.name], "TimeoutMs": 0})
+            cluster.forget_topic(self.run.name)
+
+
+class Players:
+    """Gives each run its own names, and the same timestamps."""
+
+    def __init__(self, cluster: Cluster):
+        self.cluster = cluster
+        self._numbers, self._first_timestamp = itertools.count(1), int(time.time() * 1000) - RECORD_AGE_MS
+
+    def plain(self, case: Case, is_over: Callable[[], bool]) -> Player:
+        return self._player(case, {}, None, is_over)
+
+    def disturbed(self, plain: Player, is_over: Callable[[], bool]) -> Player:
+        player = self._player(plain.case, plain.case.shape, plain.run.views, is_over)
+        player.run.is_ambiguous = plain.run.is_ambiguous
+        return player
+
+    def _player(self, case: Case, shape: Choices, expected: Sequence[View] | None, is_over: Callable[[], bool]) -> Player:
+        name = f"{TOPIC_PREFIX}{case.subject}.{next(self._numbers):06}"  # no name is the beginning of another
+        run = Run(self.cluster, name, case.transaction_version, shape, expected)
+        run.reseed(str(case.seed))
+        return Player(run, case, self._first_timestamp, is_over)

@@ -1,0 +1,26 @@
+"""The restarts that the runs of one generation share."""
+
+import threading
+from dataclasses import dataclass, field
+from enum import Enum
+
+
+class Restart(Enum):
+    """Its value is the fault, whether it hits all brokers, and its description."""
+
+    KILL = "proc.kill", False, "a kill and a restart"
+    CLEAN = "proc.restart", False, "a clean restart"
+    OF_ALL = "proc.kill", True, "a kill and a restart of all brokers"
+
+    def __init__(self, fault: str, is_of_all: bool, phrase: str):
+        self.fault, self.is_of_all, self.phrase = fault, is_of_all, phrase
+
+
+@dataclass(eq=False)
+class Ticket:
+    """A run's place in a restart. The brokers stay down until all tickets are released."""
+
+    restart: Restart
+    nodes: tuple[int, ...] = ()  # set when they are down
+    released: threading.Event = field(default_factory=threading.Event)
+    has_ended: bool = False

@@ -1,0 +1,63 @@
+"""Names the rule that a difference between two runs breaks. The plain run shows what the response should have been."""
+
+from ordeal.kafka.differences import ABSENT
+from ordeal.kafka.versions import shown
+from ordeal.situations.outcomes import Violation
+from ordeal.situations.search.run import Difference
+
+CHANGED_RESPONSE = "changed-response"
+# By operation: the rule that is broken if its request is accepted only in the disturbed run.
+WRONGLY_ACCEPTED = {
+    "skip_sequence": "broken-sequence",
+    "write_invalid": "corrupt-value",
+    "write_in_old_epoch": "zombie-write",
+    "write_after_end": "zombie-write",
+    "act_as_zombie": "zombie-write",
+    "commit_as_stale": "fenced-commit",
+}
+
+
+def violation_of(verb: str, difference: Difference) -> Violation:
+    field = difference.field.rpartition("].")[2]
+    expected, found = (_text(field, value) for value in (difference.expected, difference.found))
+    text = f"{difference.what}: in the response to {difference.api}, {field} is {found} instead of {expected}"
+    return Violation(_rule(verb, difference, field), text, difference.circumstance)
+
+
+def _text(field: str, value: object) -> str:
+    if value == ABSENT:
+        return "absent"
+    return "NONE" if field.endswith("ErrorCode") and not value else shown(value)
+
+
+def _rule(verb: str, difference: Difference, field: str) -> str:
+    api, expected, found = difference.api, difference.expected, difference.found
+    if field.endswith("ErrorCode") and not found and verb in WRONGLY_ACCEPTED:
+        return WRONGLY_ACCEPTED[verb]
+    if api == "Produce" and verb == "retry":
+        return "duplicate"
+    if api == "Produce" and found == "OUT_OF_ORDER_SEQUENCE_NUMBER":
+        return "broken-sequence"
+    if api == "Fetch" and field.startswith(("record ", "key ")):
+        return _rule_of_record(field, expected, found)
+    if field in ("LastStableOffset", "completion of the transaction") and found < expected:
+        return "hanging-transaction"
+    if api in ("ListOffsets", "OffsetForLeaderEpoch"):
+        return "wrong-lookup"
+    if field == "CommittedOffset":
+        return "committed-offset-regression" if found < expected else "uncommitted-offset"
+    if api == "DescribeProducers" and found == ABSENT:
+        return "forgotten-producer"
+    if api == "ShareFetch" and ABSENT in (expected, found):
+        return "forgotten-record" if found == ABSENT else "delivered-after-ack"
+    return CHANGED_RESPONSE
+
+
+def _rule_of_record(field: str, expected: object, found: object) -> str:
+    if field.startswith("key "):
+        return "wrong-table"
+    if found == ABSENT:
+        return "lost-write"
+    if expected == ABSENT:
+        return "duplicate" if "offset" in field else "aborted-transaction-read"
+    return "corrupt-value"

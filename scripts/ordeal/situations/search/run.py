@@ -1,0 +1,196 @@
+"""One run of a generated case. It records each response, or compares it with that of an earlier run."""
+
+import contextlib
+import re
+import time
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from ordeal.defects.finding import Circumstance
+from ordeal.kafka import codec, differences, schema
+from ordeal.kafka.admin import COORDINATOR_TOPICS
+from ordeal.kafka.error_codes import RETRIABLE, Error, name_of
+from ordeal.kafka.roles import Roles
+from ordeal.situations.choices import Choices
+from ordeal.situations.clients.logs import FILLER
+from ordeal.situations.cluster import Cluster, Partition
+from ordeal.situations.episode import STALL_S, Destination, Episode, Exchange, Reply, Result
+from ordeal.situations.outcomes import NotReached
+
+View = dict[str, Any]  # a response without anything that may differ between two runs
+SETTLE_S = 3  # for an effect to become visible, or for a new leader or a late broker to return the expected response to a read
+READS = ("Describe", "ListOffsets", "OffsetFetch", "Metadata", "ConsumerGroupDescribe")  # prefixes of the APIs that change nothing
+# A second attempt of these has another effect or response than the first.
+NOT_IDEMPOTENT = ("InitProducerId", "JoinGroup", "LeaveGroup", "DeleteGroups", "ConsumerGroupHeartbeat", "CreatePartitions",
+                  "DeleteAcls", "AlterUserScramCredentials", "ShareFetch", "ShareAcknowledge")  # fmt: skip
+WITHOUT_EFFECT = {Error.COORDINATOR_LOAD_IN_PROGRESS, Error.CONCURRENT_TRANSACTIONS, Error.UNKNOWN_TOPIC_OR_PARTITION}
+# These say where a request went, or depend on the number of elections.
+IGNORED = {"ThrottleTimeMs", "ErrorMessage", "RecordErrors", "CurrentLeader", "NodeEndpoints", "LeaderEpoch", "TopicId", "ClientHost",
+           "LogStartOffset", "LogAppendTimeMs", "Brokers", "ControllerId", "LeaderId", "ReplicaNodes", "IsrNodes", "OfflineReplicas"}  # fmt: skip
+NAMES_OF_TOPIC = {"Produce": "Name", "OffsetCommit": "Name", "OffsetFetch": "Name"}  # later versions have an id in its place
+OFFSETS = {"BaseOffset", "Offset", "LowWatermark"}
+# Which of these rejects a stale producer depends on the request's version, and on whether the leader or the coordinator notices first.
+STALE_PRODUCER = {Error.INVALID_PRODUCER_EPOCH, Error.PRODUCER_FENCED, Error.INVALID_TXN_STATE, Error.TRANSACTION_ABORTABLE}
+
+
+@dataclass(eq=False)
+class Difference(Exception):
+    """The first field in which a run's responses differ from the expected ones."""
+
+    api: str
+    what: str  # describes the request
+    field: str
+    expected: Any
+    found: Any
+    circumstance: str = Circumstance.NONE
+
+    def place(self) -> tuple[str, str]:
+        """It stays the same when other requests are removed from the case."""
+        return self.api, re.sub(r"\[.*?]|\d+", "", self.field)
+
+
+class Run(Episode):
+    def __init__(self, cluster: Cluster, name: str, transaction_version: int, shape: Choices, expected: Sequence[View] | None):
+        super().__init__(cluster, name, 0, transaction_version=transaction_version, shape=shape)
+        self.views: list[View] = []
+        self.lines: list[str | Exchange] = []  # the requests and disturbances that a report shows
+        self.is_ambiguous = False  # a request may have taken effect twice
+        self.mismatch_timeout_s: float = SETTLE_S * cluster.time_scale
+        self.positions: dict[Partition, Callable[[int], int]] = {}  # they translate offsets, which markers and fillers shift
+        self._expected = expected
+        self._compares = self._is_shown = True
+        self._roles = Roles({name: "$me"}, dict(cluster.brokers))
+
+    @property
+    def is_compared(self) -> bool:
+        return self._expected is not None
+
+    def expected_so_far(self) -> list[View]:
+        return list((self._expected or [])[: len(self.views) + 1])
+
+    @contextlib.contextmanager
+    def uncompared(self, is_shown: bool = False) -> Iterator[None]:
+        before = self._compares, self._is_shown
+        self._compares, self._is_shown = False, is_shown
+        try:
+            yield
+        finally:
+            self._compares, self._is_shown = before
+
+    def note(self, step: str | Exchange) -> None:
+        super().note(step)
+        if isinstance(step, str):
+            self.lines.append(step)
+
+    def call(self, to: Destination, api: str, request: codec.Values, what: str, version: int | None = None, attempts: int = 0) -> Reply:
+        replies = []
+
+        def send() -> Reply:
+            replies.append(reply := super(Run, self).call(to, api, request, what, version, attempts))
+            if reply.earlier_errors - WITHOUT_EFFECT and not _is_idempotent(api, request):
+                self.is_ambiguous = True
+            if self._is_shown:
+                self.lines.append(self.steps[-1])
+            return reply
+
+        def view() -> View:
+            if (reply := send()).error in RETRIABLE - {Error.UNSTABLE_OFFSET_COMMIT}:
+                raise NotReached(str(reply))
+            return self._view_of(api, reply.body, self.positions.get(to, int) if isinstance(to, Partition) else int)
+
+        if not self._compares:
+            return send()
+        self._compare(api, what, view, is_read=api.startswith(READS), has_optional_fields=True)
+        return replies[-1]
+
+    def compare(self, api: str, what: str, observe: Callable[[], View], is_read: bool = True) -> View:
+        """Compares what several requests return together."""
+        with self.uncompared(is_shown=True):
+            return self._compare(api, what, observe, is_read, has_optional_fields=False)
+
+    def _compare(self, api: str, what: str, observe: Callable[[], View], is_read: bool, has_optional_fields: bool) -> View:
+        view: View = {}
+        found: list[Difference] = []
+        shown = len(self.lines)
+
+        def agrees() -> bool:
+            nonlocal view, found
+            del self.lines[shown:]
+            view = observe()
+            if self._expected is not None:
+                if len(self.views) == len(self._expected):
+                    raise NotReached("the runs have sent different requests")
+                fields = differences.compared("", self._expected[len(self.views)], view)
+                found = [Difference(api, what, *one) for one in fields if not (has_optional_fields and _is_of_other_version(*one))]
+            return not found
+
+        if not (self.soon(agrees, self.mismatch_timeout_s) if is_read else agrees()):
+            raise min(found, key=lambda one: "ErrorCode" not in one.field)
+        self.views.append(view)
+        return view
+
+    def soon(self, holds: Callable[[], object], timeout_s: float = 0) -> bool:
+        """Whether the condition comes to hold in time. The failure of a broker restarts the timeout."""
+        pace, pause_s, timeout_s = self.cluster.pace, 0.01, timeout_s or SETTLE_S * self.cluster.time_scale
+        deadline, has_failed = pace.now() + timeout_s, self.cluster.watch_failures()
+        while not holds():
+            if has_failed():
+                deadline, has_failed = pace.now() + timeout_s, self.cluster.watch_failures()
+            elif pace.now() > deadline:
+                return False
+            self.sleep(pause_s)
+            pause_s = min(2 * pause_s, 0.25)
+        return True
+
+    def until(
+        self, done: Callable[[], Result | None], stalled: Exception, progress: Callable[[], int] = int, is_explained: Callable[[], bool] = bool
+    ) -> Result:
+        """No fault is active but the restarts of the runs, so a stall need not outlast the trial to count."""
+        results: list[Result] = []
+
+        def is_done() -> bool:
+            results.extend(filter(None, [done()]))
+            return bool(results)
+
+        if not self.soon(is_done, STALL_S * self.cluster.time_scale):
+            raise stalled
+        return results[0]
+
+    def pause(self, seconds: float) -> None:
+        deadline = time.monotonic() + seconds
+        while (left_s := deadline - time.monotonic()) > 0:
+            self.sleep(min(left_s, 0.1))
+
+    def forget_coordinators(self) -> None:
+        self._coordinators.clear()
+        self._informants.clear()
+
+    def _view_of(self, api: str, response: codec.Values, position: Callable[[int], int]) -> View:
+        def cleaned(value: Any, name: str = "") -> Any:
+            if isinstance(value, list):
+                return sorted(value) if all(isinstance(one, int | str) for one in value) else [cleaned(one) for one in value]
+            if isinstance(value, dict):
+                if value.get("Topic") in COORDINATOR_TOPICS:  # the partition depends on the group's name
+                    value = {"Topic": value["Topic"]}
+                if error := value.get("ErrorCode"):  # the other fields are then undefined
+                    labels = {key: value[key] for key in differences.LABELS if key in value and key not in ("ProducerId", "BaseOffset")}
+                    value = labels | {"ErrorCode": name_of(Error.PRODUCER_FENCED if error in STALE_PRODUCER else error)}
+                return {key: cleaned(one, key) for key, one in value.items() if key not in IGNORED and key != NAMES_OF_TOPIC.get(api)}
+            return position(value) if name in OFFSETS and value >= 0 else value
+
+        return self._roles.response(schema.find(api).response, cleaned(response))
+
+
+def _is_idempotent(api: str, request: codec.Values) -> bool:
+    if api == "Produce":
+        batch = request["TopicData"][0]["PartitionData"][0]["Records"]
+        return "ProducerId" in batch or batch["Records"][0]["Key"] == FILLER
+    if api == "InitProducerId":
+        return not request["TransactionalId"]
+    return api not in NOT_IDEMPOTENT
+
+
+def _is_of_other_version(field: str, expected: Any, found: Any) -> bool:
+    """Whether only one version of the response has the field. An element of a list is never optional."""
+    return differences.ABSENT in (expected, found) and not field.endswith("]")

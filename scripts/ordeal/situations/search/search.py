@@ -1,0 +1,90 @@
+"""Runs one generation of cases at a time, and examines those that fail."""
+
+import dataclasses
+import itertools
+import math
+import random
+from collections import Counter
+from collections.abc import Collection, Iterator
+
+from ordeal.situations.cluster import Cluster
+from ordeal.situations.journal import Journal
+from ordeal.situations.outcomes import NotReached, Unsupported
+from ordeal.situations.search.cases import SUBJECTS, CaseGenerator
+from ordeal.situations.search.examination import Examination, Inconclusive
+from ordeal.situations.search.generation import Generation, Stopper
+from ordeal.situations.search.player import Failure, Players
+from ordeal.situations.search.restarts import Restart
+
+CASES, RESTARTS = 49, 2  # per generation; a slower broker gets fewer of both
+GENERATION_MAX_S = 40
+EXAMINATIONS_MAX = 3  # per generation, of failures that do not recur
+
+
+class Search:
+    def __init__(self, cluster: Cluster, journal: Journal, seed: int, situations: Collection[str], is_alone: bool):
+        """Unless the search `is_alone`, it leaves most of the trial to the episodes."""
+        self._is_alone = is_alone
+        self._cluster, self._journal, self._random = cluster, journal, random.Random(f"{seed} search")
+        self._players = Players(cluster)
+        self._generators: dict[str, CaseGenerator] = {}
+        for subject in filter(SUBJECTS.__contains__, situations):
+            try:
+                self._generators[subject] = CaseGenerator(subject, cluster, f"{seed} {subject}")
+                journal.record_offered(self._generators[subject].offered)
+            except Unsupported as reason:
+                journal.record_missed(subject, str(reason))
+        self._restarts: Iterator[Restart] = itertools.cycle(Restart)
+        self._reported: set[tuple[str, ...]] = set()  # the places of confirmed failures
+
+    def has_cases(self) -> bool:
+        return bool(self._generators)
+
+    def run_generation(self, stopped: Stopper) -> None:
+        """No other fault may be active. The trial's end abandons the cases, but not the examination of one that has failed."""
+        cluster, slowness = self._cluster, self._cluster.time_scale ** (0.5 if self._is_alone else 1)
+        restarts = list(itertools.islice(self._restarts, math.ceil(RESTARTS / slowness)))
+        count = math.ceil(CASES / slowness / len(self._generators))
+        cases = [generator.generate(restarts) for generator in self._generators.values() for _ in range(count)]
+        generation = Generation(self._players, stopped, self._random.choice(cluster.nodes))
+        generation.allow(GENERATION_MAX_S, cluster.faults_over.is_set)
+        failures = []
+        for (case, covered), outcome in zip(cases, generation.compare([case for case, _ in cases])):
+            if isinstance(outcome, NotReached):
+                self._journal.record_missed(case.subject, str(outcome))
+            elif outcome:
+                failures.append(outcome)
+            else:
+                self._journal.record_reached(case.subject, choices=covered)
+        self._examine(generation, failures)
+
+    def _examine(self, generation: Generation, failures: list[Failure]) -> None:
+        """One bug often fails many cases, so this ends with the first new finding. It begins with the most frequent, shortest failure."""
+        counts, refuted = Counter(failure.place for failure in failures), 0
+        for failure in sorted(failures, key=lambda one: (-counts[one.place], one.case.needs_restart(), len(one.case.steps))):
+            subject, text = failure.case.subject, failure.finding.text
+            if failure.place in self._reported or self._is_on_record(failure):
+                self._journal.record_violation(failure.finding)
+                continue
+            try:
+                if refuted == EXAMINATIONS_MAX:
+                    raise Inconclusive(f"{refuted} other differences did not recur")
+                examination = Examination(generation, failure)
+                if not examination.confirm():
+                    self._journal.record_missed(subject, f"this did not recur: {text}")
+                    refuted += 1
+                    continue
+            except Inconclusive as reason:
+                self._journal.record_undecided(subject, f"{text}, which could not be repeated ({reason})")
+                continue
+            examination.reduce()
+            self._reported.add(failure.place)
+            finding = dataclasses.replace(examination.failure.finding, needs=examination.failure.case.phrases())
+            if not self._journal.record_violation(finding).defect:
+                return
+
+    def _is_on_record(self, failure: Failure) -> bool:
+        """Whether the failure has the evidence of a known defect whose shortest case is not worth the time."""
+        explanation = self._journal.explain(failure.finding)
+        is_wanted = self._is_alone and not explanation.accepted_by and explanation.defect not in self._journal.findings
+        return bool(explanation.defect) and not is_wanted

@@ -1,0 +1,134 @@
+"""The generated search, the choices of episodes and the causes of violations, on correct and mutated brokers."""
+
+import contextlib
+import random
+import socket
+import time
+
+import pytest
+from harness import ordeal, told, verdict
+
+from ordeal import Broker
+from ordeal.kafka import admin
+from ordeal.situations import causes, choices
+from ordeal.situations.clients.logs import batch_of, logs
+from ordeal.situations.cluster import Cluster
+from ordeal.situations.disturbances import ELECTION, REBUILD, RESTART
+from ordeal.situations.episode import QUIET, Episode
+from ordeal.situations.journal import Journal, read_events
+from ordeal.situations.outcomes import Violation
+from ordeal.situations.pursuit import Pursuit, offered_on
+from ordeal.situations.search import search
+from ordeal.situations.search.cases import SUBJECTS, Case, Step
+from ordeal.situations.search.examination import Examination
+from ordeal.situations.search.generation import Generation
+from ordeal.situations.search.operations import groups
+from ordeal.situations.search.operations.tables import COMPACTION
+from ordeal.situations.search.player import Failure, Players
+from ordeal.situations.search.restarts import Restart
+from ordeal.situations.settings import REQUIRED
+
+
+@contextlib.contextmanager
+def restartable_cluster(mutation="", nodes=3):
+    """Yields the cluster, and a function that keeps some of its brokers down."""
+    with Broker(nodes, settings=REQUIRED | {"offsets.topic.num.partitions": 50, "ordeal.mutations": mutation}) as broker:
+        brokers = admin.discover_brokers(admin.endpoints(broker.bootstrap))
+        with contextlib.closing(Cluster(brokers, socket.create_connection, time_scale=2)) as cluster:
+
+            @contextlib.contextmanager
+            def stopped(_, victims):
+                with cluster.failing(*victims), contextlib.ExitStack() as down:
+                    for node in victims:
+                        down.enter_context(broker.kill(node))
+                    yield
+
+            yield cluster, stopped
+
+
+def events_of_generation(directory, subjects, mutation="", nodes=3):
+    with restartable_cluster(mutation, nodes) as (cluster, stopped):
+        search.Search(cluster, Journal(directory, {}), 1, subjects, is_alone=True).run_generation(stopped)
+    return read_events(directory)
+
+
+def case_of(subject, verbs, shape=None):
+    return Case(subject, tuple(Step(verb, seed) for seed, verb in enumerate(verbs)), shape or {}, Restart.KILL, 2, 1)
+
+
+def examined(cluster, stopped, case):
+    generation = Generation(Players(cluster), stopped, victim=1)
+    generation.allow(120)
+    (failure,) = generation.compare([case])
+    assert isinstance(failure, Failure), failure
+    return Examination(generation, failure)
+
+
+def test_a_correct_cluster_passes_cases_of_every_subject(built, tmp_path):
+    events = events_of_generation(tmp_path, SUBJECTS, nodes=4)
+    assert [event for event in events if event["event"] == "violation" or event.get("is_undecided")] == []
+    assert {event["situation"] for event in events if event["event"] == "reached"} == set(SUBJECTS)
+
+
+def test_a_failure_is_reduced_to_the_steps_and_choices_that_it_needs(built):
+    verbs = ["write_plain", "read", ELECTION, "write_plain", "write", "look_up_epoch", *["write_plain"] * 6, COMPACTION, "read", REBUILD, "retry"]
+    with restartable_cluster("idem.compact_drops_last_seq") as (cluster, stopped):
+        examination = examined(cluster, stopped, case_of("generated-table", verbs, {choices.CODEC: "lz4"}))
+        assert examination.confirm()
+        examination.reduce()
+    failure = examination.failure
+    assert failure.finding.property == "duplicate" and failure.case.phrases() == ["after a compaction, then a rebuilt replica"]
+    assert {step.verb for step in failure.case.steps} == {"write", "write_plain", COMPACTION, REBUILD, "retry"}
+    assert "(Produce v11: " in failure.finding.steps[-1] and "BaseSequence=0" in failure.finding.steps[-1]
+
+
+def test_a_difference_that_time_alone_causes_is_no_violation(built, monkeypatch):
+    """The offset expires while the disturbed run waits for a restart."""
+
+    def commit_briefly(self, _):
+        self.group.call("OffsetCommit", "commit", self.group.commit_fields(5) | {"RetentionTimeMs": 3000}, version=4).ok()
+
+    monkeypatch.setattr(groups.ClassicGroupClients, "commit", commit_briefly)
+    with restartable_cluster() as (cluster, _):
+
+        @contextlib.contextmanager
+        def slowly(*_):
+            time.sleep(4.5)
+            yield
+
+        assert not examined(cluster, slowly, case_of("generated-classic-group", ["commit", RESTART, "fetch_offsets"])).confirm()
+
+
+def test_a_trial_names_the_cause_of_a_lost_state(tmp_path):
+    (tmp_path / "p.yaml").write_text("situations: [generated-classic-group]\nrounds: [idle]\nworkload: {name: log, rate: 20}")
+    done = ordeal(tmp_path, "run", "--plan", str(tmp_path / "p.yaml"), "--mutate", "grp.static_swap_unpersisted", "--fail-fast", "--time", "150s")
+    found = verdict(tmp_path)
+    (violation,) = found["violations"]
+    assert done.returncode == 1 and violation["needs"] and f", only {violation['needs'][0]}" in found["sentence"], told(done)
+    assert "GroupInstanceId=instance-" in done.stdout and "pairs of choices" in done.stdout
+    assert ordeal(tmp_path, "check", "latest").returncode == 1 and verdict(tmp_path) == verdict(tmp_path) | {"violations": [violation]}
+
+
+def test_a_correct_cluster_passes_episodes_with_any_pair_of_shapes(built, tmp_path):
+    with restartable_cluster() as (cluster, _):
+        cluster.calm_since, journal = time.monotonic(), Journal(tmp_path, {})
+        cluster.faults_over.set()
+        pursuit, offered = Pursuit(cluster, journal, 1, "retried-batches"), offered_on(cluster)
+        combinations = choices.covering(offered, random.Random(1))
+        for request, chosen in zip([2, 4, 6] * 6, combinations):
+            assert pursuit._is_served(causes.Form(QUIET, 1, chosen, request))
+    assert journal.reached["retried-batches"] == 18
+
+
+def test_the_cause_of_an_episodes_violation_is_the_choices_without_which_it_passes(built):
+    def fails_with_gzip(episode):
+        (log,) = logs(episode)
+        log.produce(batch_of({"key": "value"})).ok()
+        if log.fetch(log.end - 1)["Records"][0]["Attributes"] == 1:
+            raise Violation("corrupt-value", "the batch is compressed")
+
+    form = causes.Form(QUIET, 1, {choices.CODEC: "gzip", choices.HEADERS: "large", choices.VERSIONS: "newest"})
+    with restartable_cluster() as (cluster, _):
+        names = map("cause.{}".format, range(100))
+        needs = causes.needs_of("corrupt-value", form, lambda one: Episode(cluster, next(names), 1, shape=one.choices), fails_with_gzip, 60)
+    assert needs == ["with gzip compression"]
