@@ -11,7 +11,7 @@ from ordeal.defects.transactions import Span
 
 # These are stages of one failure, and timing decides which check sees it first.
 UNSAFE_COMMIT = ("incomplete-isr.fetches-inspected", "incomplete-isr.isr-inspected", "committed-truncation.fetches-inspected",
-                 "lost-write.replicas-compared")  # fmt: skip
+                 "incomplete-elr.elr-inspected", "lost-write.replicas-compared")  # fmt: skip
 
 
 class Circumstance(StrEnum):

@@ -14,7 +14,8 @@ OF_MARKERS = ("hanging-transaction", "aborted-transaction-read", *OF_TRANSACTION
 OF_PIPELINE = ("input-skipped", "input-processed-twice", "output-without-commit", "commit-without-output")
 OF_POSITIONS = ("committed-offset-regression", "nonmonotonic-poll", "poll-skip")
 OF_TRANSACTION_INPUTS = (*OF_PIPELINE, *OF_POSITIONS)
-OF_LOST_COMMITS = ("lost-write", "vanished-read", "inconsistent-offsets", "incomplete-isr", "committed-truncation", "end-offset-regression")
+OF_LOST_COMMITS = ("lost-write", "vanished-read", "inconsistent-offsets", "incomplete-isr", "incomplete-elr", "committed-truncation",
+                   "end-offset-regression")  # fmt: skip
 
 
 @dataclass(frozen=True)

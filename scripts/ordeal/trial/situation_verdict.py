@@ -24,6 +24,7 @@ PROPERTIES = {
     "wrong-lookup": "a lookup by time or by leader epoch returns the right offset",
     "wrong-response": "each response to a probe is one that its model of the protocol allows",
     "incomplete-isr": "every in-sync replica has all committed records",
+    "incomplete-elr": "every eligible leader replica has all committed records",
     "early-acknowledgement": "no write is acknowledged before a follower has fetched it",
     "committed-truncation": "no replica truncates committed records",
     "diverged-replicas": "the in-sync replicas have the same record at each committed offset",

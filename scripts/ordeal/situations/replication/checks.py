@@ -6,6 +6,7 @@ from typing import Any
 from ordeal.defects.finding import Circumstance, Finding
 from ordeal.situations.cluster import Partition, Roles
 from ordeal.situations.outcomes import Violation, require
+from ordeal.situations.replication.eligibility import ELR_INSPECTED, Eligibility, Listing
 from ordeal.situations.replication.model import PartitionModel
 from ordeal.situations.replication.wire import WireModel
 
@@ -17,6 +18,8 @@ Batch = tuple[int, int, int, Sequence[tuple[int, str]]]  # base offset, end offs
 KINDS = {
     **dict.fromkeys(("roles", "note", "wiped", "appended", "acknowledged", "delivered", "corrupt", "end_offset", "replicas"), COMPARED),
     **dict.fromkeys(("fetch", "response", "acknowledged_on_wire", "isr"), ON_WIRE),
+    **dict.fromkeys(("elr", "elr_on_wire", "elr_log_end"), ELR_INSPECTED),
+    "changed": COMPARED,
     "log_end": "isr-inspected",
     "listed": "metadata-of-absent-broker",
 }
@@ -27,6 +30,7 @@ class PartitionChecks:
         self.reassigned = reassigned
         self.model = PartitionModel(at, reached, lambda: self._now_ns)
         self.wire = WireModel(self.model, reassigned)
+        self.eligibility = Eligibility(self.model, self.wire, reached)
         self.violations: set[str] = set()
         self.listing: set[int] = set()  # the brokers that have listed the topic
         self._report, self._now_ns = report, 0
@@ -82,11 +86,25 @@ class PartitionChecks:
     def _on_corrupt(self, offset: int) -> None:
         raise Violation("corrupt-value", f"the batch at offset {offset} of {self.model.at} does not match its checksum")
 
+    def _on_changed(self, node: int, offset: int, difference: str) -> None:
+        raise Violation("corrupt-value", f"at offset {offset} of {self.model.at}, n{node} delivered {difference}", offset=offset)
+
     def _on_end_offset(self, node: int, epoch: int, offset: int, sent_ns: int) -> None:
+        self.eligibility.on_end_offset(node, offset)
         self.model.on_end_offset(node, epoch, offset, sent_ns)
 
     def _on_log_end(self, node: int, isr_epoch: int, end: int, epoch: int, sent_ns: int) -> bool:
         return self.model.on_log_end(node, isr_epoch, end, epoch, sent_ns)
+
+    def _on_elr(self, listing: Sequence[Any]) -> None:
+        """`listing` has the fields of a Listing, here and below."""
+        self.eligibility.on_listed(Listing(*listing))
+
+    def _on_elr_on_wire(self, listing: Sequence[Any]) -> bool:
+        return self.eligibility.check_fetches(Listing(*listing))
+
+    def _on_elr_log_end(self, node: int, listing: Sequence[Any], end: int, epoch: int, sent_ns: int) -> bool:
+        return self.eligibility.check_log_end(node, Listing(*listing), end, epoch, sent_ns)
 
     def _on_replicas(self, logs: Sequence[tuple[int, Sequence[Batch]]]) -> None:
         first: dict[int, tuple[int, str]] = {}

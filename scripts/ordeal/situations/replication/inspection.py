@@ -1,7 +1,8 @@
-"""Checks that the in-sync replicas of the walk's partitions have every committed record, and that every broker knows its topic."""
+"""Checks that the electable replicas of the walk's partitions have every committed record, and that every broker knows its topic."""
 
 import contextlib
 import functools
+import threading
 import time
 from collections.abc import Callable, Iterable, Mapping
 
@@ -9,6 +10,7 @@ from ordeal.kafka import codec
 from ordeal.situations.cluster import Roles
 from ordeal.situations.episode import LATEST
 from ordeal.situations.outcomes import NotReached
+from ordeal.situations.replication.eligibility import Listing
 from ordeal.situations.replication.walk import DEBUGGING_REPLICA, TICK_S, Subject, Walk
 
 STAMP_SETTING = "retention.bytes"
@@ -25,12 +27,16 @@ class Inspection:
         self._walk = walk
         self._cluster, self._topic = walk.episode.cluster, walk.episode.name
         self._followers_report = False
+        self._listings: Mapping[int, Listing] = {}  # the latest ELRs that have a member, by partition; it is replaced as a whole
+        self._suspects_elr = threading.Event()
 
     def loops(self) -> list[Callable[[], float]]:
         """Each function returns a delay, after which it is to be called again."""
         per_node = [self.inspect_logs] * (self._cluster.version("Metadata") >= 7)  # from then on, it has leader epochs
         per_node += [self.inspect_metadata] * self._cluster.has_metadata_log
         loops = [functools.partial(inspect, node) for inspect in per_node for node in self._cluster.nodes]
+        if self._walk.lists_elr:
+            loops.append(self.inspect_elr)
         return [*loops, *[self.inspect_fetches] * self._cluster.dates_metadata]
 
     def inspect_metadata(self, node: int) -> float:
@@ -50,14 +56,18 @@ class Inspection:
             for one in subjects
             if node in (roles := one.model.roles).isr
         }
+        listings = {number: listing for number, listing in self._listings.items() if node in listing.members}
         sent_ns = time.monotonic_ns()
-        rows = self._log_ends(node, epochs) if epochs else []
+        rows = self._log_ends(node, {*epochs, *listings}) if epochs or listings else []
         # Another broker may treat a debugging replica as a consumer, so that only leaders respond, with their high watermarks.
         if not self._walk.has_moved and any(subjects[row["PartitionIndex"]].model.roles.leader != node for row in rows):
             self._followers_report = True
         for row in rows if self._followers_report else ():
             subject = subjects[number := row["PartitionIndex"]]
-            if self._walk.observe(subject, "log_end", node, epochs[number], row["Offset"], row["LeaderEpoch"], sent_ns):
+            log_end = (row["Offset"], row["LeaderEpoch"], sent_ns)
+            if number in listings and self._walk.observe(subject, "elr_log_end", node, listings[number], *log_end):
+                self._suspects_elr.set()
+            if number in epochs and self._walk.observe(subject, "log_end", node, epochs[number], *log_end):
                 suspects[subject.model.at] = node
         if suspects and self._cluster.elects:
             self._cluster.elect(suspects)
@@ -68,6 +78,37 @@ class Inspection:
         request = {"ReplicaId": DEBUGGING_REPLICA, "Topics": [{"Name": self._topic, "Partitions": partitions}]}
         topics = self._cluster.call(node, "ListOffsets", request).get("Topics", ())
         return [row for topic in topics for row in topic["Partitions"] if not row["ErrorCode"]]
+
+    def inspect_elr(self) -> float:
+        """The metadata is stamped only after a suspicion, because that writes to the metadata log."""
+        node, since_ns = self._cluster.any_node(), 0
+        if self._suspects_elr.is_set():
+            self._suspects_elr.clear()
+            since_ns = self._stamp_metadata(node)
+        if (listings := self._describe_elr(node, since_ns)) is not None:
+            self._observe_elr(listings)
+        return TICK_S * self._cluster.time_scale * (4 if self._walk.steady and not self._listings else 1)
+
+    def _describe_elr(self, node: int, since_ns: int) -> dict[int, Listing] | None:
+        """Returns None if the broker does not respond. A listed node that has no replica cannot be elected, so it is left out."""
+        topics = self._cluster.call(node, "DescribeTopicPartitions", {"Topics": [{"Name": self._topic}]}).get("Topics")
+        if not topics:
+            return None
+        listings = {}
+        for row in (row for topic in topics for row in topic["Partitions"] if not row["ErrorCode"]):
+            members = set(row["EligibleLeaderReplicas"] or ()) & set(row["ReplicaNodes"]) - {row["LeaderId"]}
+            listings[row["PartitionIndex"]] = Listing(sorted(members), row["IsrNodes"], row["LeaderEpoch"], since_ns)
+        return listings
+
+    def _observe_elr(self, listings: Mapping[int, Listing]) -> None:
+        for number, listing in listings.items():
+            subject = self._walk.subjects[number]
+            if listing.members or number in self._listings:
+                self._walk.observe(subject, "elr", listing)
+            if listing.members and self._walk.read_fetches() and self._walk.observe(subject, "elr_on_wire", listing):
+                self._suspects_elr.set()
+        self._listings = {number: listing for number, listing in listings.items() if listing.members}
+        self._walk.has_seen_elr |= bool(self._listings)
 
     def inspect_fetches(self) -> float:
         """Stale metadata may list a replica that has left the ISR, so a suspicion is confirmed with metadata of a known age."""

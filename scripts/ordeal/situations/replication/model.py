@@ -23,6 +23,7 @@ SITUATIONS = {
     "end-offset-of-new-leader": "A new leader is queried for the end offset before its high watermark has caught up.",
     "follower-read": "A consumer reads from a follower.",
     "isr-inspected": "After an election, the log end of each in-sync replica is compared with the committed records.",
+    "elr-inspected": "While a partition has eligible leader replicas, their fetches or log ends are compared with the committed records.",
     "fetches-inspected": "The fetches of the followers are compared with the acknowledgements, the leader epochs and the ISR.",
     "metadata-of-absent-broker": "A client requests metadata from a broker that has lost the controller or is starting.",
     "replicas-compared": "Every replica is read to its end, and compared with the others and with all acknowledgements.",
@@ -35,6 +36,14 @@ class Entry(NamedTuple):
     value: str
     epoch: int  # -1 if it is unknown
     source: str  # describes how a client learned of it
+    time_ns: int
+
+
+class EndOffset(NamedTuple):
+    """A leader's response to a consumer. The records below it are committed."""
+
+    offset: int
+    epoch: int
     time_ns: int
 
 
@@ -53,7 +62,7 @@ class PartitionModel:
         self._appended: dict[int, dict[str, int]] = {}  # with acks=1: by offset, each value with its leader epoch
         self._elections: set[int] = set()  # the epochs that began with a new leader
         self._added: set[int] = set()  # replicas that have never been in sync
-        self._end_offsets: deque[tuple[int, int, int]] = deque(maxlen=50)  # offset, leader epoch, time of the response
+        self._end_offsets: deque[EndOffset] = deque(maxlen=50)
 
     def note(self, step: str) -> None:
         self.steps.append((self._now_ns(), step))
@@ -115,7 +124,11 @@ class PartitionModel:
                     f"the end offset of {self.at} was {earlier} in epoch {its_epoch}, and then n{node} returned {offset} in epoch {epoch}"
                 )
                 raise Violation("end-offset-regression", text, offset=earlier - 1)
-        self._end_offsets.append((offset, epoch, self._now_ns()))
+        self._end_offsets.append(EndOffset(offset, epoch, self._now_ns()))
+
+    def commits(self) -> list[EndOffset]:
+        """Returns the recent end offsets that have a record below them."""
+        return [one for one in self._end_offsets if one.offset > 0]
 
     def on_log_end(self, node: int, isr_epoch: int, end: int, epoch: int, sent_ns: int) -> bool:
         """Checks the end of an in-sync replica's log and its last epoch. Returns whether it seems to lack a committed record.

@@ -10,13 +10,13 @@ import random
 import threading
 import time
 from collections import Counter
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any, Literal
 
 from ordeal.defects.finding import Finding
 from ordeal.kafka.error_codes import Error
-from ordeal.situations.clients.logs import FOLLOWER_FETCH, Batch, batch_of, keys_of
+from ordeal.situations.clients.logs import FOLLOWER_FETCH, Batch, keys_of
 from ordeal.situations.clients.producers import Producer
 from ordeal.situations.cluster import Partition
 from ordeal.situations.episode import LATEST, Episode
@@ -24,6 +24,8 @@ from ordeal.situations.journal import Journal
 from ordeal.situations.outcomes import NotReached, Violation
 from ordeal.situations.replication import checks, observations
 from ordeal.situations.replication.checks import ON_WIRE, PartitionChecks
+from ordeal.situations.replication.contents import Contents
+from ordeal.situations.replication.eligibility import ELR_INSPECTED
 from ordeal.tail import Tail
 from ordeal.testbed.nemesis import Nemesis
 
@@ -56,12 +58,12 @@ class Walk:
         self.has_moved = False  # a round of faults has begun
         self.random_leaders: Literal["none", "present", "any"] = "present"  # an absent broker may still be in sync
         self.suspicions: Counter[bool] = Counter()  # of an incomplete ISR, by whether an ISR of a known age could be read
+        self.has_seen_elr = False  # that has a member
         self._chosen_leaders: tuple[int, ...] = ()
         self._fetches: Tail | None = None
         self._sees_fetches = False
         self.episode, self._cluster, self._journal = episode, episode.cluster, journal
         self._topic, self._random = episode.name, episode.random
-        self._values = itertools.count(1)
         self._lock = threading.RLock()
         self._seen: set[tuple[str, int]] = set()
         orders = list(itertools.permutations(self._cluster.nodes, min(3, len(self._cluster.nodes))))
@@ -69,12 +71,17 @@ class Walk:
         episode.create_topic(orders, {"segment.ms": 5000})
         self._producer = Producer(episode)
         self.subjects = [self._subject(number) for number in range(PARTITIONS)]
+        self._contents = Contents(self._random.getrandbits(64))
         self._observations = observations.Writer(journal.run, self._topic, [subject.reassigned for subject in self.subjects])
 
     def _subject(self, number: int) -> Subject:
         report, reached = functools.partial(self._journal.record_violation, is_derived=True), functools.partial(self.reach, number)
         reassigned = number >= REASSIGNED_FROM and self._cluster.reassigns
         return Subject(Partition(self._topic, number), reassigned, report, reached, self._random.choice((0.04, 0.1)))
+
+    @property
+    def lists_elr(self) -> bool:
+        return self._cluster.has_metadata_log and self._cluster.version("DescribeTopicPartitions") >= 0
 
     def close(self) -> None:
         """Nothing may be observed afterwards."""
@@ -193,7 +200,7 @@ class Walk:
         with contextlib.ExitStack() as locks:
             sent = {}
             for subject in (one for one in led if random.random() < (0.02 if one.idle else 0.4) and not one.violated):
-                sent[subject] = batch_of({f"v{next(self._values)}": ""})
+                sent[subject] = self._contents.next_batch()
                 if acks == -1 and subject.model.roles.leader == node and subject.sending.acquire(blocking=False):
                     locks.callback(subject.sending.release)
                     header = {"ProducerId": self._producer.id, "ProducerEpoch": self._producer.epoch, "BaseSequence": subject.sequence}
@@ -217,7 +224,7 @@ class Walk:
             self.refresh()
             led: dict[int, dict[Subject, Batch]] = {}
             for subject in set(self.subjects) - written:
-                led.setdefault(subject.model.roles.leader, {})[subject] = batch_of({f"v{next(self._values)}": ""})
+                led.setdefault(subject.model.roles.leader, {})[subject] = self._contents.next_batch()
             produce = functools.partial(self._produce, acks=-1, timeout_ms=self._timeout_ms(next(attempts)))
             requests = [self.episode.in_background(functools.partial(produce, node, sent=sent)) for node, sent in led.items()]
             concurrent.futures.wait(requests)  # so that none outlives the walk
@@ -247,17 +254,18 @@ class Walk:
                 if row["ErrorCode"]:
                     continue
                 acknowledged.add(subject)
+                keys = keys_of(sent[subject])
                 if subject.unacknowledged and subject.unacknowledged[0] is sent[subject]:
                     if subject.unacknowledged[1] != node and offset < ends[subject]:
                         self.reach(row["Index"], "retry-of-uncommitted-batch")
-                    subject.unacknowledged, subject.sequence = None, subject.sequence + 1
-                (value,) = keys_of(sent[subject])
-                if acks == 1:
-                    self.observe(subject, "appended", node, -1 if node in self._cluster.absent else epochs[subject], offset, value)
-                else:
-                    self.observe(subject, "acknowledged", node, offset, value, 0 if "ProducerId" in sent[subject] else ends[subject])
+                    subject.unacknowledged, subject.sequence = None, subject.sequence + len(keys)
+                for at, key in enumerate(keys, offset):
+                    if acks == 1:
+                        self.observe(subject, "appended", node, -1 if node in self._cluster.absent else epochs[subject], at, key)
+                    else:
+                        self.observe(subject, "acknowledged", node, at, key, 0 if "ProducerId" in sent[subject] else ends[subject])
                 if on_wire:
-                    self.observe(subject, "acknowledged_on_wire", node, offset)
+                    self.observe(subject, "acknowledged_on_wire", node, offset + len(keys) - 1)
         return acknowledged
 
     def read(self, node: int) -> float:
@@ -284,10 +292,19 @@ class Walk:
             if corrupt := [batch["BaseOffset"] for batch in complete if not batch["Sound"]]:
                 self.observe(subject, "corrupt", corrupt[0])
                 continue
+            self._check_payloads(subject, node, complete)
             found[subject] = list(map(_summary, complete))
             if complete and self.steady and subject.model.roles.leader != node and replica_id == CONSUMER:
                 self.reach(subject.model.at.number, "follower-read")
         return found
+
+    def _check_payloads(self, subject: Subject, node: int, batches: Sequence[Batch]) -> None:
+        """The observations store only the keys, and the first payload of a response that differs."""
+        for batch in batches:
+            for record in batch["Records"]:
+                if difference := self._contents.difference(record):
+                    self.observe(subject, "changed", node, batch["BaseOffset"] + record["OffsetDelta"], difference)
+                    return
 
     def _list_end_offsets(self, node: int, epochs: Mapping[int, int]) -> None:
         partitions = [{"PartitionIndex": number, "CurrentLeaderEpoch": epoch, "Timestamp": LATEST} for number, epoch in epochs.items()]
@@ -310,12 +327,21 @@ class Walk:
     def record_coverage(self) -> None:
         if not self._journal.reached["isr-inspected"]:
             self._journal.record_missed("isr-inspected", "no follower reported its log end after an election")
+        if not self._journal.reached[ELR_INSPECTED]:
+            self._journal.record_missed(ELR_INSPECTED, self._why_no_elr())
         if (not self._cluster.dates_metadata or self.suspicions[False] > self.suspicions[True]) and self.read_fetches():
             self._journal.record_missed(ON_WIRE, "checked only in part, because the age of the brokers' metadata cannot be proved")
         elif self.read_fetches():
             self._journal.record_reached(ON_WIRE)
         else:
             self._journal.record_missed(ON_WIRE, "not checked, because the message proxy is not available or saw no fetch of a follower")
+
+    def _why_no_elr(self) -> str:
+        if not self.lists_elr:
+            return "the brokers do not support DescribeTopicPartitions, which lists the eligible leader replicas"
+        if self.has_seen_elr:
+            return "neither the fetches nor the log end of an eligible leader replica could be read"
+        return "the brokers listed no eligible leader replica: they have that feature turned off, or no ISR fell below its minimum"
 
 
 def _summary(batch: Batch) -> checks.Batch:

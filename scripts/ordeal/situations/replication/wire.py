@@ -84,9 +84,13 @@ class WireModel:
         """Looks for a follower that cannot have been in sync at any time since then."""
         end = next((end for end, time_ns in reversed(self._commits) if time_ns < since_ns), 0)
         for node in followers:
-            replica = self._replicas[node]
-            has_record = any(not self._model.lacks(end - 1, offset, epoch) for epoch, offset in replica.ends.items())
-            if not (has_record or replica.served >= end or (replica.epoch_since_ns >= since_ns and replica.fetched >= end)):
+            if not self.has_copied(node, end, since_ns):
                 text = f"offset {end - 1} of {self._model.at} was committed, and n{node} is in the ISR without having fetched that record"
                 return Violation("incomplete-isr", text, offset=end - 1)
         return None
+
+    def has_copied(self, node: int, end: int, since_ns: int) -> bool:
+        """Whether the replica may have had the committed records below `end` at some time since then."""
+        replica = self._replicas[node]
+        has_record = any(not self._model.lacks(end - 1, offset, epoch) for epoch, offset in replica.ends.items())
+        return has_record or replica.served >= end or (replica.epoch_since_ns >= since_ns and replica.fetched >= end)
