@@ -81,7 +81,7 @@ def test_a_situation_that_was_not_reached_is_in_every_report_and_prevents_a_pass
     assert checked(tmp_path, required_situations=required)["verdict"] == outcome
     assert (cases_of(tmp_path)["retried-commit"], cases_of(tmp_path)["replicas-compared"]) == (tag, "passed")
     text = summary.summary(model.load(tmp_path))
-    assert "reached 1 of 18 situations" in text and "Not reached: retried-commit (the trial ended)" in text
+    assert "reached 1 of 19 situations" in text and "Not reached: retried-commit (the trial ended)" in text
 
 
 def test_a_named_situation_that_the_target_lacks_and_one_that_is_undecided_prevent_a_pass(tmp_path):

@@ -33,7 +33,7 @@ class TableModel final : public Model {
     const std::string value = fmt::format("the value at offset {}", values_.at(key));
     if (has_value && is_deleted)
       throw Violation{"ReplicaTables", value + " has outlived its tombstone", {}, "outlived-tombstone"};
-    require(has_value || is_deleted, "ReplicaTables", value + " is lost");
+    if (!has_value && !is_deleted) throw Violation{"ReplicaTables", value + " is lost", {}, "value-removed"};
   }
 
   env::Task<> step() override {

@@ -25,6 +25,7 @@ class Circumstance(StrEnum):
     AWAITING_SYNC = "awaiting-sync"  # the group's leader sends heartbeats, but no SyncGroup
     REPLICA_WAS_ABSENT = "replica-was-absent"  # during compaction, and another replica has the right records
     OUTLIVED_TOMBSTONE = "outlived-tombstone"  # the replica has the value, but no longer its tombstone
+    VALUE_REMOVED = "value-removed"  # the replica no longer has a value that was neither overwritten nor deleted
     END_IN_COMPACTED_EPOCH = "end-in-compacted-epoch"  # the returned offset lies among the removed records of the next epoch
     RECORD_REPLACED = "record-replaced"  # clients have seen two records at the offset
     MARKER_REPEATED = "marker-repeated"  # with transaction version 1, and it has ended every affected record

@@ -16,6 +16,13 @@ OF_POSITIONS = ("committed-offset-regression", "nonmonotonic-poll", "poll-skip")
 OF_TRANSACTION_INPUTS = (*OF_PIPELINE, *OF_POSITIONS)
 OF_LOST_COMMITS = ("lost-write", "vanished-read", "inconsistent-offsets", "incomplete-isr", "incomplete-elr", "committed-truncation",
                    "end-offset-regression")  # fmt: skip
+# The rules of a compacted partition, and those of the probes. Runs of earlier versions have only the first name of each list.
+OF_TABLES = ("wrong-table", "lost-latest-value", "resurrected-key", "changed-record", "diverged-replicas", "aborted-transaction-read",
+             "lost-commit")  # fmt: skip
+OF_PROBES = ("wrong-response", "lost-latest-value", "resurrected-key", "wrong-deduplication", "wrong-log-content", "wrong-log-position",
+             "wrong-transaction-state", "wrong-producer-fencing", "wrong-visibility", "wrong-rebalance", "wrong-membership",
+             "wrong-assignment", "wrong-member-fencing", "wrong-committed-offset", "wrong-offset-expiry", "wrong-share-delivery",
+             "wrong-share-acknowledgement", "wrong-validation", "incomplete-response")  # fmt: skip
 
 
 @dataclass(frozen=True)
@@ -109,7 +116,7 @@ _DEFECTS = (
         "KAFKA-20734",
         "a partition that has no leader when a transaction ends gets no marker",
         "4.3.0", "", ("exactly-once",),
-        (*OF_MARKERS, *OF_PIPELINE, *OF_POSITIONS, "stalled", "wrong-table", "zombie-write", "wrong-response"),
+        (*OF_MARKERS, *OF_PIPELINE, *OF_POSITIONS, *OF_TABLES, *OF_PROBES, "stalled", "zombie-write"),
         _lacks_marker,
         "a coordinator has logged that it skipped a marker, for that partition and for a transactional id of the violation; "
         "for committed offsets, the partition is one of `__consumer_offsets`; "
@@ -139,7 +146,7 @@ _DEFECTS = (
         "compaction-divergence",
         "a replica that is away while a tombstone or a transaction marker is compacted away never learns of it",
         OLDEST, "", ("exactly-once",),
-        ("wrong-table", "hanging-transaction", "stalled", "wrong-response"),
+        (*OF_TABLES, "hanging-transaction", "stalled", "wrong-response"),
         _observed(Circumstance.REPLICA_WAS_ABSENT, Circumstance.OUTLIVED_TOMBSTONE),
         "a replica was absent, and another one has the right records; for the table probe, a value outlives its tombstone",
     ),
@@ -171,7 +178,7 @@ _DEFECTS = (
         "KAFKA-13194",
         "compaction lets an uncommitted record replace a committed one",
         OLDEST, "3.1.0", ("durable",),
-        ("wrong-table",),
+        ("wrong-table", "lost-latest-value"),
         _observed(Circumstance.UNCOMMITTED_OVERWRITE),
         "the last record below the high watermark is removed",
     ),

@@ -5,11 +5,12 @@ from collections.abc import Callable, Collection, Mapping
 from typing import Any
 
 from ordeal import paths
-from ordeal.defects.finding import Finding
+from ordeal.defects.finding import Circumstance, Finding
 from ordeal.errors import OrdealError
 from ordeal.situations import settings
 from ordeal.situations.cluster import Cluster
 from ordeal.situations.episode import STALL_S
+from ordeal.situations.episodes import table_rules
 from ordeal.situations.journal import Journal
 from ordeal.tail import Tail, last_lines
 from ordeal.testbed.nemesis import Nemesis
@@ -29,6 +30,30 @@ SITUATIONS = {
         "offset-expiry": "to commit offsets that expire",
         "admin": "for administrative changes that are invalid or only validated",
     }.items()
+}
+# The property that a model's invariant stands for. That of the table probe depends on the circumstance.
+OF_INVARIANTS = {
+    "NoProgress": "stalled",
+    "Idempotence": "wrong-deduplication",
+    "LogContent": "wrong-log-content",
+    "LogLookups": "wrong-log-position",
+    "TxnResponses": "wrong-transaction-state",
+    "TxnFencing": "wrong-producer-fencing",
+    "TxnVisibility": "wrong-visibility",
+    "ClassicRebalance": "wrong-rebalance",
+    "Membership": "wrong-membership",
+    "Assignment": "wrong-assignment",
+    "MemberFencing": "wrong-member-fencing",
+    "CommittedOffsets": "wrong-committed-offset",
+    "OffsetExpiry": "wrong-offset-expiry",
+    "ShareDelivery": "wrong-share-delivery",
+    "ShareAcknowledgement": "wrong-share-acknowledgement",
+    "AdminValidation": "wrong-validation",
+    "IncompleteResponse": "incomplete-response",
+}
+OF_CIRCUMSTANCES: Mapping[str, str] = {
+    Circumstance.OUTLIVED_TOMBSTONE: table_rules.RESURRECTED,
+    Circumstance.VALUE_REMOVED: table_rules.LOST,
 }
 # The oldest API versions and feature levels that the models describe. Those of all probes are Kafka 3.8's.
 OF_ALL = {"Produce": 11, "Fetch": 12, "ListOffsets": 7, "Metadata": 12, "OffsetCommit": 9, "OffsetFetch": 8, "ListGroups": 5}
@@ -73,6 +98,11 @@ def obstacle(cluster: Cluster, situation: str) -> str:
     return "the cluster has fewer than three brokers" if len(cluster.nodes) < 3 else ""
 
 
+def property_of(row: Mapping[str, Any]) -> str:
+    """Names the rule that a violation in the probes' output has broken."""
+    return OF_CIRCUMSTANCES.get(row["circumstance"]) or OF_INVARIANTS.get(row["invariant"], "wrong-response")
+
+
 def command(cluster: Cluster, situations: Collection[str], broker_settings: Mapping[str, str], is_ordeal: bool, seed: int) -> list[str]:
     has_version_2 = cluster.features.get("transaction.version", 0) >= 2
     config = {
@@ -107,7 +137,7 @@ class Probes:
                 self._record_violation(PREFIX + row["probe"], row)
 
     def _record_violation(self, name: str, row: Mapping[str, Any]) -> None:
-        violated = "stalled" if row["invariant"] == "NoProgress" else "wrong-response"
+        violated = property_of(row)
         if violated == "stalled" and self._was_starved():  # the probes' own timeouts are fixed
             return self._journal.record_undecided(name, f"{row['text']}, but this machine was slow")
         context = {"circumstance": row["circumstance"], "prefix": f"{self._cluster.guest_prefix}{name}-", "steps": row["steps"]}

@@ -20,7 +20,7 @@ from ordeal.situations.clients.logs import batch_of, logs
 from ordeal.situations.clients.producers import Transactional
 from ordeal.situations.cluster import Cluster
 from ordeal.situations.episode import ELECTION, Episode
-from ordeal.situations.episodes import cleanup
+from ordeal.situations.episodes.tables import Table
 from ordeal.situations.journal import Journal
 from ordeal.situations.outcomes import NoRace, NotReached, Violation
 from ordeal.situations.replication.comparison import Comparison
@@ -213,7 +213,7 @@ def test_a_probe_fails_a_trial_with_its_requests(tmp_path):
         "--time",
         "150s",
     )
-    found = [one for one in verdict(tmp_path)["violations"] if one["property"] == "wrong-response"]
+    found = [one for one in verdict(tmp_path)["violations"] if one["property"] == "wrong-deduplication"]
     assert done.returncode == 1 and found and "a retry of the batch" in found[0]["steps"][-1], told(done)
 
 
@@ -223,8 +223,8 @@ def test_a_wrong_table_on_every_replica_is_not_the_known_divergence(built):
         log.produce(batch_of({"key": "value"})).ok()
         assert [[record.value for record in records] for records in log.read_replicas()] == [["value"]] * 2
         with pytest.raises(Violation) as raised:
-            cleanup.expect_table(log, {}, was_absent=lambda: True)
-    assert (raised.value.property, raised.value.circumstance) == ("wrong-table", "")
+            Table(episode, log).expect(was_absent=lambda: True)
+    assert (raised.value.property, raised.value.circumstance) == ("changed-record", "")
 
 
 def test_older_records_that_are_delivered_one_at_a_time_do_not_pass_over_a_record(built, monkeypatch):
@@ -245,7 +245,7 @@ def test_a_violation_fails_the_trial_and_the_stored_run(tmp_path):
     done = ordeal(tmp_path, "run", "--plan", str(tmp_path / "p.yaml"), "--mutate", "grp.order_by_marker", "--fail-fast", "--time", "150s")
     found = verdict(tmp_path)
     assert done.returncode == 1 and row(found, "committed-offset-regression")["status"] == "violated", told(done)
-    assert "has the offset 5 instead of 9" in found["sentence"] and "of 17 situations" in done.stdout
+    assert "has the offset 5 instead of 9" in found["sentence"] and "of 18 situations" in done.stdout
     assert [one["reached"] for one in found["situations"] if one["name"] == "fetches-inspected"] == [1]
     assert "stage offset 5" in (tmp_path / "latest" / "report.html").read_text()
     assert "committed-offset-regression" in (tmp_path / "latest" / "summary.md").read_text()

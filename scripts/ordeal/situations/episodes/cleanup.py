@@ -1,49 +1,18 @@
 """Retention, deletion and compaction."""
 
-from collections.abc import Callable, Iterable, Mapping
-
 from ordeal.defects.finding import Circumstance
-from ordeal.situations.clients.logs import (
-    COMMIT_MARKER,
-    COMPACTED,
-    Log,
-    Record,
-    batch_of,
-    complete_batches,
-    delivered,
-    keys_of,
-    logs,
-    offset_of,
-)
+from ordeal.situations.clients.logs import COMPACTED, Log, batch_of, delivered, keys_of, logs, offset_of
 from ordeal.situations.clients.producers import Producer, Transactional
 from ordeal.situations.episode import EARLIEST, LATEST, Episode
-from ordeal.situations.outcomes import NotReached, Violation, reached_if, require
-
-TABLE_READS = 3  # a read that takes longer than delete.retention.ms may miss a tombstone or a marker
-
-
-def _difference(records: Iterable[Record], written: Mapping[str, str | None]) -> str:
-    table = {record.key: record.value for record in records}
-    wrong = (key for key in sorted({*table, *written}) if table.get(key) != written.get(key))
-    return next((f"the key {key} has {table.get(key) or 'no value'} instead of {written.get(key) or 'no value'}" for key in wrong), "")
+from ordeal.situations.episodes.table_rules import LOST, Scan, Write
+from ordeal.situations.episodes.tables import Table
+from ordeal.situations.outcomes import NotReached, reached_if, require
 
 
-def expect_table(log: Log, written: Mapping[str, str | None], was_absent: Callable[[], bool] = lambda: False) -> None:
-    try:
-        for _ in range(TABLE_READS):
-            if not (difference := _difference(log.read(), written)):
-                return
-        raise Violation("wrong-table", f"in the compacted partition {log.at}, {difference}")
-    except Violation as violation:
-        if was_absent() and any(not _difference(records, written) for records in log.read_replicas()):
-            violation.circumstance = Circumstance.REPLICA_WAS_ABSENT
-        raise
-
-
-def _expect_marker(log: Log) -> None:
+def _expect_marker(log: Log, write: Write) -> None:
     """The log has one committed transaction. Without its marker, a replica that rebuilds its state would take it for open."""
-    has_marker = any(keys_of(batch) == [COMMIT_MARKER] for fetched in log.scan() for batch in complete_batches(fetched))
-    require(has_marker, "hanging-transaction", f"compaction has removed a commit marker from {log.at}, but not its transaction's records")
+    has_marker = any(not marker.is_abort for marker in Scan(log.scan()).markers)
+    require(has_marker, "hanging-transaction", f"compaction has removed a commit marker from {log.at}, but not its record {write}")
 
 
 def deleted_prefix(episode: Episode) -> None:
@@ -71,35 +40,34 @@ def expired_log(episode: Episode) -> None:
 def compacted_keys(episode: Episode) -> None:
     """A log with overwritten keys and tombstones is compacted."""
     (log,), producer = logs(episode, settings=COMPACTED | {"delete.retention.ms": 86_400_000}), Producer(episode)
-    table: dict[str, str | None] = {}
+    table = Table(episode, log)
     for turn in range(8):
         entries = {key: episode.random.choice((None, f"v{turn}", f"v{turn}")) for key in episode.random.sample("abcdef", 2)}
-        producer.write(log, producer.batch(log, entries))
-        table |= entries
+        table.write(producer, entries)
         if turn % 4 == 3:
             log.compact()
             episode.vary(log.at)
-            expect_table(log, table)
+            table.expect()
 
 
 def compacted_transactions(episode: Episode) -> None:
     """A log is compacted between committed and aborted transactions that write the same keys."""
     has_failed = episode.cluster.watch_failures()
     (log,), producer = logs(episode, settings=COMPACTED), Transactional(episode)
-    table: dict[str, str] = {}
+    table = Table(episode, log)
     for turn, commit in enumerate((True, False, True)):
-        entries = dict.fromkeys(("shared", f"own{turn}"), f"v{turn}")
-        producer.write(log, producer.batch(log, entries))
-        producer.end(commit).ok()
-        table |= entries if commit else {}
+        keys = ["shared", f"own{turn}"]
+        if not commit:
+            keys.append("own0")  # no later commit replaces this value, so the last read shows whether the aborted record has
+        table.write_transaction(producer, dict.fromkeys(keys, f"v{turn}"), commit)
         if turn:
-            expect_table(log, table, has_failed)
+            table.expect(has_failed)
         for _ in range(2 - turn):  # a marker survives the first pass
             log.compact()
         if not turn:
-            _expect_marker(log)
+            _expect_marker(log, table.writes[-1])
     episode.vary(log.at)
-    expect_table(log, table, has_failed)
+    table.expect(has_failed)
 
 
 def uncommitted_overwrite(episode: Episode) -> None:
@@ -115,22 +83,23 @@ def uncommitted_overwrite(episode: Episode) -> None:
         fetched = log.fetch(end - 1, 1)
         if fetched["HighWatermark"] == end and not any(delivered(fetched)):
             text = f"compaction has removed offset {end - 1} of {log.at}, although no later record is committed"
-            require(log.list_offset(LATEST) != end, "wrong-table", text, Circumstance.UNCOMMITTED_OVERWRITE)
+            require(log.list_offset(LATEST) != end, LOST, text, Circumstance.UNCOMMITTED_OVERWRITE, end - 1)
     reached_if(was_ahead, "replication kept up with the writes")
 
 
 def compaction_without_replica(episode: Episode) -> None:
     """A tombstone is written and compacted away while a replica is absent, and that replica later leads."""
     (log,), producer, cluster = logs(episode, settings=COMPACTED), Producer(episode), episode.cluster
-    producer.write(log, producer.batch(log, {"deleted": "v0", "retained": "v0"}))
+    table = Table(episode, log)
+    table.write(producer, {"deleted": "v0", "retained": "v0"})
     in_sync = set(cluster.roles(log.at).isr) - cluster.absent
     away = sorted(episode.during_faults(lambda: in_sync & cluster.absent, "a replica was absent"))
-    producer.write(log, producer.batch(log, {"deleted": None}))
+    table.write(producer, {"deleted": None})
     log.compact(log.end - 1)
     if away[0] in cluster.roles(log.at).isr:
         raise NotReached("the replica returned before the tombstone was removed")
     episode.make_leader(log.at, away[:1])
-    expect_table(log, {"retained": "v0"}, lambda: True)
+    table.expect(was_absent=lambda: True)
 
 
 SITUATIONS = (deleted_prefix, expired_log, compacted_keys, compacted_transactions, uncommitted_overwrite, compaction_without_replica)

@@ -24,6 +24,7 @@ class Comparison:
             episode.until(lambda: not walk.under_replicated(), stalled)
         self._compare()
         walk.record_coverage()
+        walk.record_elr_coverage()
 
     def _compare(self) -> None:
         episode = self._walk.episode

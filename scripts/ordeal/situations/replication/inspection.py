@@ -35,9 +35,7 @@ class Inspection:
         per_node = [self.inspect_logs] * (self._cluster.version("Metadata") >= 7)  # from then on, it has leader epochs
         per_node += [self.inspect_metadata] * self._cluster.has_metadata_log
         loops = [functools.partial(inspect, node) for inspect in per_node for node in self._cluster.nodes]
-        if self._walk.lists_elr:
-            loops.append(self.inspect_elr)
-        return [*loops, *[self.inspect_fetches] * self._cluster.dates_metadata]
+        return [*loops, *[self.inspect_fetches] * self._cluster.dates_metadata, *[self.inspect_elr] * self._walk.lists_elr]
 
     def inspect_metadata(self, node: int) -> float:
         """Clients take an unknown topic for deleted, and reset their sequence numbers or positions."""

@@ -327,8 +327,6 @@ class Walk:
     def record_coverage(self) -> None:
         if not self._journal.reached["isr-inspected"]:
             self._journal.record_missed("isr-inspected", "no follower reported its log end after an election")
-        if not self._journal.reached[ELR_INSPECTED]:
-            self._journal.record_missed(ELR_INSPECTED, self._why_no_elr())
         if (not self._cluster.dates_metadata or self.suspicions[False] > self.suspicions[True]) and self.read_fetches():
             self._journal.record_missed(ON_WIRE, "checked only in part, because the age of the brokers' metadata cannot be proved")
         elif self.read_fetches():
@@ -336,12 +334,16 @@ class Walk:
         else:
             self._journal.record_missed(ON_WIRE, "not checked, because the message proxy is not available or saw no fetch of a follower")
 
-    def _why_no_elr(self) -> str:
+    def record_elr_coverage(self) -> None:
+        if self._journal.reached[ELR_INSPECTED]:
+            return
         if not self.lists_elr:
-            return "the brokers do not support DescribeTopicPartitions, which lists the eligible leader replicas"
-        if self.has_seen_elr:
-            return "neither the fetches nor the log end of an eligible leader replica could be read"
-        return "the brokers listed no eligible leader replica: they have that feature turned off, or no ISR fell below its minimum"
+            why = "the brokers do not support DescribeTopicPartitions, which lists the eligible leader replicas"
+        elif self.has_seen_elr:
+            why = "neither the fetches nor the log end of an eligible leader replica could be read"
+        else:
+            why = "the brokers listed no eligible leader replica: they have that feature turned off, or no ISR fell below its minimum"
+        self._journal.record_missed(ELR_INSPECTED, why)
 
 
 def _summary(batch: Batch) -> checks.Batch:
