@@ -45,7 +45,7 @@ def test_each_stage_of_a_correct_compaction_has_the_right_table(read):
     [
         (scan([7]), "lost-latest-value", 7, "c=4 at offset 7 of producer 7 is gone"),
         (scan([0]), "lost-latest-value", 0, "the later record of the key at offset 2 was aborted"),
-        (scan([6]), "resurrected-key", 4, "the tombstone of b at offset 6 of producer 7 is gone"),
+        (scan([6]), "resurrected-key", 4, "the tombstone of the key b at offset 6 of producer 7 is gone"),
         (scan([3], aborted=[]), "aborted-transaction-read", 2, "its abort marker is gone"),
         (scan(aborted=[]), "aborted-transaction-read", 2, "marker is at offset 3, but the aborted transactions"),
         (scan(changed={3: COMMIT_MARKER}, aborted=[]), "aborted-transaction-read", 2, "its marker at offset 3 is a commit"),

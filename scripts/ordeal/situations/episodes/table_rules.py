@@ -141,5 +141,5 @@ def _why_hidden(write: Write, first: int, writes: Sequence[Write]) -> str:
 
 def _describe(record: Record) -> str:
     if record.value is None:
-        return f"the tombstone of {record.key} at offset {record.offset}"
+        return f"the tombstone of the key {record.key} at offset {record.offset}"
     return f"{record.key}={record.value} at offset {record.offset}"
