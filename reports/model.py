@@ -36,7 +36,7 @@ KIND_WORDS = {
     "topic.set": "topic settings changed", "partition.add": "partitions added", "quorum.voters": "voters changed", "broker.remove": "removed",
     "records.delete": "records deleted", "tls.rotate": "certificate rotated", "token.expire": "token expired", "acl.revoke": "ACL revoked",
     "quota.lower": "quota lowered", "command.run": "user command", "pod.delete": "pod deleted", "pod.evict": "pod evicted",
-    "dns.delay": "slow DNS", "dns.fail": "failing DNS", "app.request": "request fault",
+    "dns.delay": "slow DNS", "dns.fail": "failing DNS", "app.request": "request fault", "thread.stall": "thread stalls",
 }
 FAULT_FAMILIES = {"net": "network ", "disk": "disk ", "clock": "clock "}
 

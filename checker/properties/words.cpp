@@ -44,6 +44,7 @@ std::string_view family(std::string_view kind) {
   if (kind == "acl.revoke") return "ACL revocation";
   if (kind == "quota.lower") return "lowered quota";
   if (kind == "command.run") return "user command";
+  if (kind == "thread.stall") return "thread stall";
   if (kind == "pod.delete") return "pod deletion";
   if (kind == "pod.evict") return "pod eviction";
   if (kind.starts_with("dns.")) return "DNS fault";
@@ -59,6 +60,7 @@ std::string_view did(std::string_view kind) {
   if (of == "restart") return "restarted";
   if (of.starts_with("pod ")) return "had its pod replaced";
   if (of == "DNS fault") return "had DNS faults";
+  if (of == "thread stall") return "had thread stalls";
   if (of == "upgrade") return "upgraded";
   if (of == "message fault") return "had message faults";
   if (of == "network partition") return "in a network partition";

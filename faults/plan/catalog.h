@@ -66,7 +66,8 @@ enum class Verb : std::uint8_t {
   pod_evict,
   dns_delay,
   dns_fail,
-  app_request,  // refuses or holds the requests of an application
+  app_request,   // refuses or holds the requests of an application
+  thread_stall,  // delays single threads of a JVM before they synchronize
 };
 
 // What a fault acts on, which decides the form of its targets.
@@ -470,6 +471,12 @@ inline constexpr auto kFaultKinds = std::to_array<FaultKind>({
      .params = "api topic outcome reply count timeout",
      .needs = "outcome",
      .verification = "a matching request was intercepted"},
+    {.verb = Verb::thread_stall,
+     .name = "thread.stall",
+     .subject = Subject::host,
+     .facility = Facility::delegate,
+     .params = "by one_in",
+     .verification = "a thread has stalled"},
 });
 
 const FaultKind& kind_of(Verb verb);

@@ -21,7 +21,7 @@ LAYERS = (
     "config defects throwaway balance lint __main__",
     "layout api package injection situations",
     "targets fixtures",
-    "monitoring",
+    "monitoring jvm",
     "app",
     "trial conform bench",
     "campaign",

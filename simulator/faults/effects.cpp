@@ -247,6 +247,7 @@ Result<std::string> Effects::apply(const plan::Step& step, bool begins) {
     case pod_evict:
     case dns_delay:
     case dns_fail:
+    case thread_stall:
       return fail(Errc::unsupported, "only a trial can inject this fault");
     case cpu_limit:
     case memory_limit:

@@ -122,6 +122,11 @@ DESCRIPTIONS = {
     "pod.evict": ("nodes", "Evicts the node's Kubernetes pod, as a drain does. The step is skipped if a disruption budget forbids that."),
     "dns.delay": ("nodes", "Delays the DNS responses to a container or pod. It needs `by`."),
     "dns.fail": ("nodes", "Replaces the DNS responses to a container or pod with SERVFAIL."),
+    "thread.stall": (
+        "Java clients, instances of a Java application, or nodes of `--target kafka`",
+        "Stalls single threads of a JVM before they synchronize. The seed selects [threads and points](../guides/thread-stalls.md), and "
+        "each stall lasts up to `by` (default 100ms). Simulations do not support it.",
+    ),
     "app.request": (
         "instances of your application",
         "Gives their requests of one `api` an `outcome`: all of them, or the first `count`. With `reply`, the broker applies them first. "
@@ -135,7 +140,7 @@ PARAMETERS = {
     "at": "`byte` flips at position `byte`, and `value` inside a record value, in the first matching file (default: a random position)",
     "back": "`false` leaves the new assignment or build in place when the fault is healed",
     "bit": "the bit to flip when `at` is given, 0 to 7 (default 3)",
-    "by": "the added delay, or the age of the copy for `node.rollback`",
+    "by": "the added delay, the longest stall for `thread.stall`, or the age of the copy for `node.rollback`",
     "byte": "the position in the file for `at: byte`; a negative position counts from the end",
     "bytes": "the number of bytes to remove (default: a random part of the file)",
     "bytes_per_s": "the rate of each directed link, or the quota; at least 1000",
@@ -150,7 +155,8 @@ PARAMETERS = {
     "jitter": "the maximum random delay on top of `by`",
     "listeners": "affect only these listeners: a list of `client`, `replication` and `control` (default: all traffic)",
     "offset": "the clock shift; `-90s` sets the clock back",
-    "one_in": "also reset the connection on one in this many writes (default 0: never)",
+    "one_in": "also reset the connection on one in this many writes (default 0: never); for `thread.stall`, select one in this many points "
+    "(default 40)",
     "op": "the file operation to affect, such as `read`, `write`, `sync`, `rename` or `any`",
     "operation": "`write` (default), `read` or `all`",
     "outcome": "an [error](injected-errors.md), which without `api` affects each API that can return it; `lose_response`; `hold` until "

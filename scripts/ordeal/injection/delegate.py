@@ -2,7 +2,7 @@
 
 import contextlib
 import threading
-from collections.abc import Callable, Collection, Iterable
+from collections.abc import Callable, Collection, Iterable, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
@@ -44,6 +44,10 @@ class Injector:
     def attach(self, nemesis: Nemesis, directory: Path) -> None:
         """Called when the trial's network exists."""
 
+    def environment(self, host: str, given: Mapping[str, str]) -> dict[str, str]:
+        """Returns further variables for the broker, the client or the instance on a host, which already gets those in `given`."""
+        return {}
+
     def prepare(self) -> None:
         """Called when the brokers are running, before the first client starts."""
 
@@ -78,6 +82,14 @@ class Injector:
 
     def close(self) -> None:
         """Called however the trial ends."""
+
+
+def with_environment(spawn: dict[str, Any], injectors: Iterable[Injector]) -> dict[str, Any]:
+    """Adds the injectors' variables to the arguments of the nemesis command `spawn`, whose id must be the name of a host."""
+    for injector in injectors:
+        if added := injector.environment(spawn["id"], spawn.get("env", {})):
+            spawn = spawn | {"env": spawn.get("env", {}) | added}
+    return spawn
 
 
 def in_parallel(work: Callable[[Item], Result], items: Iterable[Item]) -> list[Result]:

@@ -30,7 +30,7 @@ IN_LIBRDKAFKA = {
     "zstd": ("libzstd", "https://github.com/facebook/zstd"),
 }
 DATA = (
-    "faults/plan/plans/*.yaml", "faults/scenario/*/*.yaml", "workloads/*/trial.toml", "workloads/adapter/python/*",
+    "faults/plan/plans/*.yaml", "faults/scenario/*/*.yaml", "faults/jvm/*.java", "workloads/*/trial.toml", "workloads/adapter/python/*",
     "workloads/adapter/java/pom.xml", "workloads/adapter/java/src/**/*", "checker/properties/promises.json", "checker/porcupine/*",
     "reports/*", "reports/assets/*", "scripts/kafka/*", "compose/*", "docs/**/*.md", "docs/examples/**/*",
 )  # fmt: skip

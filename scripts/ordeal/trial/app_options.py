@@ -9,6 +9,7 @@ from ordeal.config import plans, scenarios
 from ordeal.config.addresses import LOOPBACK
 from ordeal.config.spec import Spec
 from ordeal.errors import OrdealError, usage
+from ordeal.jvm import hosts as jvm_hosts
 from ordeal.testbed import nemesis
 
 PLAN = "app-steps"
@@ -31,6 +32,8 @@ def apply(spec: Spec, arguments: argparse.Namespace, plan: plans.Plan) -> None:
     if written and not obstacle:
         spec.app["steps"] = spec.app["steps"] or [steps.ALL]
         spec.plan_name, spec.plan_text, spec.faults = written.name, written.text, list(steps.VERBS)
+        if steps.THREAD_STALL in steps.optional_in(spec.app["steps"]):
+            spec.faults.append(jvm_hosts.VERB)
         if arguments.durability is None and "durability" not in plan.fields.get("cluster", {}):
             spec.durability = "page-cache"  # no step cuts the power, so an fsync would only cost time
         spec.repeats_app_steps = arguments.time is not None or written.time_s is not None

@@ -7,6 +7,7 @@ from typing import Any
 from ordeal import layout, paths
 from ordeal.config import clients, librdkafka, workloads
 from ordeal.errors import HARNESS, UNKNOWN, OrdealError
+from ordeal.injection.delegate import with_environment
 from ordeal.monitoring.monitor import Monitor, client_failed
 from ordeal.tail import Tail, last_lines
 from ordeal.targets.base import STATE, Target
@@ -131,4 +132,5 @@ class ClientHosts:
         credentials = self._target.workload_credentials
         env = self._env | (credentials.environment if credentials else {})
         process = {"argv": list(map(str, argv)), "cwd": str(config.parent), "env": env if is_main else librdkafka.environment("")}
-        self._monitor.nemesis.call("spawn", 30, id=name, kind="client", host=host, **process, **logs)
+        spawn = with_environment({"id": name, **process, **logs}, self._target.injectors if is_main else ())
+        self._monitor.nemesis.call("spawn", 30, kind="client", host=host, **spawn)

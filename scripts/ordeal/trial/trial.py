@@ -25,6 +25,8 @@ from ordeal.config import clients, librdkafka
 from ordeal.config.addresses import LOOPBACK
 from ordeal.config.spec import Spec
 from ordeal.errors import PASS, OrdealError, usage
+from ordeal.injection.delegate import with_environment
+from ordeal.jvm.injector import ThreadStalls
 from ordeal.monitoring.monitor import Monitor
 from ordeal.situations import composed
 from ordeal.tail import last_lines
@@ -57,6 +59,8 @@ class Trial:
         self.target = targets.find(spec.target)(spec)
         self.target.make_ready(terminal)
         clients.make_ready(spec.client, spec.client_version, terminal)
+        self._stalls = ThreadStalls(self.target, terminal) if set(ThreadStalls.verbs) & set(spec.faults) else None
+        self.target.injectors = (*self.target.injectors, *filter(None, [self._stalls]))
         self.folder = runs.create(spec.name, spec.out)
         self.run_id = f"{spec.name}-{time.strftime('%Y%m%dT%H%M%S')}-{os.getpid()}"
         self.started = time.strftime("%Y-%m-%dT%H:%M:%S%z")
@@ -214,7 +218,8 @@ class Trial:
                 raise self._broker_error(node, f"did not start: {refused}") from refused
 
     def _spawn_of(self, node: int) -> dict[str, Any]:
-        return self.target.node(self.folder, node) | ({"other_argv": self._upgraded[node]} if node in self._upgraded else {})
+        spawn = with_environment(self.target.node(self.folder, node), self.target.injectors)
+        return spawn | ({"other_argv": self._upgraded[node]} if node in self._upgraded else {})
 
     def _set_up_network(self) -> None:
         s, target = self.spec, self.target
@@ -325,6 +330,8 @@ class Trial:
         s = self.spec
         if self.app and self._copies:
             self.app.begin()
+            if self._stalls:
+                self._stalls.check_application()
             self._copies.start()
         states = self._state_files() if s.needs_states else []
         try:

@@ -14,6 +14,7 @@ ALL, REQUEST = "all", "app.request"
 VERBS = (REQUEST, "net.partition", "proc.kill", "proc.pause", "proc.restart", "proc.start")
 HELP = "docs/reference/application-steps.md describes the steps"
 OUTAGE_S = 20
+THREAD_STALL, STALLS_S = "thread-stall", 20
 RATE = 100  # inputs per second after the warm-up, by default. A step holds a request, so more inputs would only slow the recovery.
 NO_TIME = "the time was up"
 SHARD = re.compile(r"(\d{1,9})/(\d{1,9})")  # the pattern I/N
@@ -46,6 +47,8 @@ OF_INSTANCES = {
     "scale-out": "an instance is added, and removed again",
     "outage": f"an instance reaches no broker for {OUTAGE_S} s, from the moment at which a transaction commits if it has any",
 }
+# These run only if a pattern names them. A correct application can fail thread-stall, because the Java producer has a race.
+OPTIONAL = {THREAD_STALL: f"single threads of the instances' JVMs are stalled before they synchronize, for {STALLS_S} s"}
 OF_BROKERS = {
     "leader-failover": "a leader is isolated for one commit interval, and dies with the writes that it has not replicated",
     "coordinator-failover": "the group's coordinator is killed",
@@ -93,7 +96,7 @@ APIS = {
     "Metadata": Api(ERRORS, "LEADER_NOT_AVAILABLE", trigger="restart"),
 }
 KINDS = [(api, failure) for api in APIS for failure in OF_REQUESTS if failure in APIS[api].failures]
-KINDS += [("", failure) for failure in (*OF_INSTANCES, *OF_BROKERS, *OF_SERVICES)]
+KINDS += [("", failure) for failure in (*OF_INSTANCES, *OF_BROKERS, *OF_SERVICES, *OPTIONAL)]
 COMMITS = ("OffsetCommit", "TxnOffsetCommit", "EndTxn", "ShareAcknowledge")
 PER_TOPIC = ("kill-before", "permanent-error")  # of Produce
 # The steps that find the most mistakes come first. The others follow in a random order, so that short trials complement each other.
@@ -121,7 +124,7 @@ class Step(NamedTuple):
 
     @property
     def description(self) -> str:
-        text = (OF_REQUESTS | OF_INSTANCES | OF_BROKERS | OF_SERVICES)[self.failure]
+        text = (OF_REQUESTS | OF_INSTANCES | OF_BROKERS | OF_SERVICES | OPTIONAL)[self.failure]
         request = self.api + f" to {self.subject}" * bool(self.subject)
         return text.format(request=request, permanent=self.error, retriable=self.error, service=f"the service {self.subject}")
 
@@ -134,6 +137,10 @@ def matches(name: str, pattern: str) -> bool:
 def included(patterns: Collection[str]) -> list[str]:
     """A pattern that begins with a minus leaves steps out. If all of them do, every other step runs."""
     return [pattern for pattern in patterns if not pattern.startswith("-") and not SHARD.fullmatch(pattern)] or [ALL]
+
+
+def optional_in(patterns: Collection[str]) -> list[str]:
+    return [failure for failure in OPTIONAL if any(pattern.endswith(failure) for pattern in included(patterns))]
 
 
 def shard_in(patterns: Collection[str]) -> tuple[int, int] | None:
@@ -166,6 +173,7 @@ def of_stage(stage: str, apis: Collection[str], topics: Collection[str]) -> Iter
 def listed(app: App, apis: Mapping[str, Collection[str]], topics: Mapping[str, Collection[str]], seed: int = 0) -> list[Step]:
     """Returns the steps in the order in which they run. The mappings are by stage."""
     found = [step for stage in apis for step in of_stage(stage, apis[stage], topics[stage])]
+    found += [Step(stage, "", failure) for stage in apis for failure in optional_in(app.steps)]
     found += [Step("", "", failure) for failure in OF_BROKERS]
     found += [Step("", "", failure, service) for failure in OF_SERVICES for service in app.service_commands]
 
@@ -189,4 +197,4 @@ def check_patterns(app: App) -> None:
         topics = ["", pattern.rpartition(":")[2]] if pattern.count(":") > 1 else []  # the warm-up shows which exist
         names = [step.name for step in listed(app, dict.fromkeys(stages, APIS), dict.fromkeys(stages, topics))]
         if not any(matches(name, pattern) for name in names):
-            raise usage(f"app.steps: there is no step {pattern!r}{meant(pattern, [*names, *APIS, *OF_REQUESTS])}", HELP)
+            raise usage(f"app.steps: there is no step {pattern!r}{meant(pattern, [*names, *APIS, *OF_REQUESTS, *OPTIONAL])}", HELP)

@@ -85,7 +85,7 @@ class AppPhases:
         self.exits: Counter[int] = Counter()  # unexpected exits per instance
         self._followed, self._fed = Tail(self.directory / "followed.jsonl"), Tail(self.directory / "feed.log")
         self._feeder: Feeder | None = None
-        self.processes = AppProcesses(self.instances, monitor)
+        self.processes = AppProcesses(self.instances, monitor, target.injectors)
         self._offsets = HiddenOffsets(self.app, target.bootstrap(), lambda: secured(self.processes.dialer().dial, target.credentials))
         self.pids: dict[str, int] = {}  # of the first process of each instance and service, by host
         self._topics_ready = False

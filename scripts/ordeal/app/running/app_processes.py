@@ -1,7 +1,7 @@
 """Starts and stops an application's instances, and the helpers that write its inputs and read its topics."""
 
 import contextlib
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from typing import Any
 
 from ordeal import paths
@@ -10,6 +10,7 @@ from ordeal.app.running import tunnel
 from ordeal.app.running.instances import Instances
 from ordeal.config import librdkafka
 from ordeal.errors import USAGE, OrdealError
+from ordeal.injection.delegate import Injector, with_environment
 from ordeal.monitoring.monitor import Monitor
 from ordeal.tail import last_lines
 from ordeal.testbed import dialer_process
@@ -22,8 +23,9 @@ READ_S = 120
 
 
 class AppProcesses:
-    def __init__(self, instances: Instances, monitor: Monitor):
+    def __init__(self, instances: Instances, monitor: Monitor, injectors: Collection[Injector] = ()):
         self.instances, self.monitor, self._directory = instances, monitor, instances.directory
+        self._injectors = injectors
         self.started: set[int] = set()
         self._dialers = contextlib.ExitStack()
 
@@ -55,8 +57,11 @@ class AppProcesses:
         numbers, regular = self.instances.numbers, self.instances.app.instances
         for number in numbers[regular:] if spare else numbers[:regular]:
             self.instances.outputs.watch(self.instances.log(number))
-            self.monitor.nemesis.call("spawn", **self.instances.spawn(number))
+            self._spawn(number)
             self.started.add(number)
+
+    def _spawn(self, instance: int) -> None:
+        self.monitor.nemesis.call("spawn", **with_environment(self.instances.spawn(instance), self._injectors))
 
     def restart(self, instance: int, while_down: Callable[[int], object]) -> None:
         """This is a repair, so it does not count as a fault."""
@@ -64,7 +69,7 @@ class AppProcesses:
         self.monitor.wait_while(pending, "drive", f"restarting instance {instance}", STOP_S)
         self.monitor.tick()
         while_down(instance)
-        self.monitor.nemesis.call("spawn", **self.instances.spawn(instance))
+        self._spawn(instance)
         self.monitor.tick()
 
     def stop_instances(self) -> None:

@@ -15,6 +15,7 @@ from ordeal.app.running.recovery import Recovery, session_s
 from ordeal.app.running.timers import Expiry, Timers
 from ordeal.app.running.topic_feed import TopicFeed
 from ordeal.app.running.wire import Wire
+from ordeal.jvm import hosts as jvm_hosts
 from ordeal.situations.cluster import Partition
 from ordeal.situations.outcomes import NotReached
 from ordeal.testbed.app_hosts import host_of
@@ -100,6 +101,8 @@ class StepFaults:
             self._of_request(step)
         elif step.failure in steps.OF_INSTANCES:
             self._of_instance(step)
+        elif step.failure == steps.THREAD_STALL:
+            self._stall_threads(step.stage)
         elif step.failure in steps.OF_BROKERS:
             self._of_broker(step)
         else:
@@ -330,6 +333,11 @@ class StepFaults:
                     self._await_start(self._recovery.is_complete)
             case "scale-out":
                 self._scale_out(step.stage)
+
+    def _stall_threads(self, stage: str) -> None:
+        hosts = [host_of(one) for one in range(1, self._app.instances + 1) if self._app.stage_of(one) == stage]
+        with self._active(jvm_hosts.VERB, " | ".join(hosts)):
+            self.wait(steps.STALLS_S)
 
     def _outage(self) -> None:
         """An application that times out in a commit must not assume that the transaction was aborted."""

@@ -1,0 +1,34 @@
+"""Reads what the agents have recorded in a run directory (docs/formats/trial.md)."""
+
+from collections.abc import Iterator
+from dataclasses import dataclass, fields
+from pathlib import Path
+from typing import Any
+
+from ordeal.tail import Tail
+
+DIRECTORY = "stalls"  # it has one directory per host
+LOGS = "jvm-*.jsonl"  # one per JVM
+
+
+@dataclass(frozen=True)
+class Stall:
+    host: str
+    thread: str
+    point: str  # the code location, and the operation that follows it
+    from_ns: int
+    to_ns: int
+
+
+def stall_in(row: dict[str, Any], host: str) -> Stall | None:
+    values = {field.name: host if field.name == "host" else row.get(field.name) for field in fields(Stall)}
+    if row.get("event") == "stall" and all(type(values[field.name]) is field.type for field in fields(Stall)):
+        return Stall(**values)  # type: ignore[arg-type]
+    return None
+
+
+def stalls_of(run: Path) -> Iterator[Stall]:
+    for file in sorted((run / DIRECTORY).glob(f"*/{LOGS}")):
+        for row in Tail(file).rows():
+            if stall := stall_in(row, file.parent.name):
+                yield stall
