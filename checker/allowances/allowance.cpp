@@ -94,6 +94,10 @@ constexpr AllowanceKind kExpiredGroup{"expired-group", Effect::stale,
                                       "Two owners in one generation, or a commit in an older one",
                                       "None: the deletion of an empty group is not recorded, so the result is UNKNOWN",
                                       "One of the two commits ended before the group's first committed offset"};
+constexpr AllowanceKind kEarlyEndTxn{
+    "early-end-txn", Effect::client, "A torn or lost transaction, or two that were merged",
+    "The Java client reported a commit or an abort before the outcome of one of that transaction's records",
+    "That record"};
 
 std::string bounds_text(const Allowance& allowance, std::uint64_t t0_ns) {
   std::vector<std::string> parts;

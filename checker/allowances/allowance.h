@@ -30,7 +30,7 @@ struct AllowanceKind {
 extern const AllowanceKind kRetention, kDeleteRecords, kCompaction, kUncleanElection, kPowerLoss, kDiskCorruption,
     kUnreplicatedWrite, kDeposedLeader, kDeposedCoordinator, kReissuedGeneration, kClientResend, kAbandonedBatch,
     kProducerExpiry, kLateEndTxn, kLateWrite, kLateOffsetCommit, kLostDeliveries, kLoweredLimit, kEndedLock,
-    kDelayedRelease, kExpiredGroup;
+    kDelayedRelease, kExpiredGroup, kEarlyEndTxn;
 // NOLINTEND(readability-identifier-naming)
 
 inline constexpr std::array kAllowanceKinds{
@@ -38,7 +38,7 @@ inline constexpr std::array kAllowanceKinds{
     &kDiskCorruption,   &kUnreplicatedWrite, &kDeposedLeader,  &kDeposedCoordinator, &kReissuedGeneration,
     &kClientResend,     &kAbandonedBatch,    &kProducerExpiry, &kLateEndTxn,         &kLateWrite,
     &kLateOffsetCommit, &kLostDeliveries,    &kLoweredLimit,   &kEndedLock,          &kDelayedRelease,
-    &kExpiredGroup};
+    &kExpiredGroup,     &kEarlyEndTxn};
 
 // The defaults mean that there is no such bound. All ranges are inclusive.
 struct Allowance {

@@ -62,6 +62,7 @@ bool has_lost_copy(const Index& index, const Finding& duplicate);
 
 std::unique_ptr<Causes> deletions(Scope& scope);
 std::unique_ptr<Causes> producer_restarts(Scope& scope);
+std::unique_ptr<Causes> early_ends(Scope& scope);
 std::unique_ptr<Causes> late_requests(Scope& scope);
 std::unique_ptr<Causes> stale_responses(Scope& scope);
 std::unique_ptr<Causes> share_deliveries(Scope& scope);

@@ -11,8 +11,8 @@ Explainer::Explainer(Scope& scope, const Guarantees& guarantees, const std::stri
   for (const auto& [prop, guarantee] : guarantees)
     if (Promises::standard().demands(set, prop)) demanded_.insert(prop);
   // The most specific causes come first.
-  for (const auto make :
-       {deletions, producer_restarts, late_requests, stale_responses, share_deliveries, expired_groups, lost_logs})
+  for (const auto make : {deletions, producer_restarts, early_ends, late_requests, stale_responses, share_deliveries,
+                          expired_groups, lost_logs})
     causes_.push_back(make(scope));
 }
 

@@ -53,7 +53,12 @@ bool not_committed(const Ops& ops, const Operation& send) {
       }))
     return true;
   const bool there = any(ops, [&](const Operation& op) { return found(op) && op.value == send.value; });
+  const bool was_pending = any_pair(ops, [&](const Operation& commit, const Operation& outcome) {
+    return is(commit, Function::txn_commit, Type::ok) && same_txn(send, commit) &&
+           is(outcome, Function::send, Type::info) && outcome.value == send.value && commit.time_ns < outcome.time_ns;
+  });
   return !there && any_pair(ops, [&](const Operation& ok, const Operation& end) {
+    if (was_pending) return is(end, Function::audit_end, Type::ok) && end.where == send.where;
     return is(ok, Function::send, Type::ok) && ok.value == send.value && end.function == Function::audit_end &&
            end.where == ok.where && (ok.offset < end.offset || (end.type == Type::ok && ok.time_ns < end.time_ns));
   });

@@ -5,6 +5,7 @@ import java.security.ProtectionDomain;
 import java.util.Collections;
 import java.util.Map;
 import java.util.WeakHashMap;
+import java.util.regex.Pattern;
 import org.objectweb.asm.ClassReader;
 import org.objectweb.asm.ClassVisitor;
 import org.objectweb.asm.ClassWriter;
@@ -13,14 +14,18 @@ import org.objectweb.asm.MethodVisitor;
 import org.objectweb.asm.Opcodes;
 
 /**
- * Inserts a call of Stalls.at() before each point at which a thread synchronizes with others. The call changes no
+ * Inserts a call of Stalls before each point at which a thread synchronizes with others. The call changes no
  * member, local variable or stack frame, so reflection and serialization see the same class.
  */
 public final class Instrumenter implements ClassFileTransformer {
     private static final String OWN_PACKAGE = "ordeal/jvm/";
+    /** Some classes of the JDK, such as its compiler and generated accessors, have the program's class loader. */
+    private static final Pattern EXCLUDED = Pattern.compile(OWN_PACKAGE + "|jdk/|sun/|com/sun/tools/");
     private static final String CONCURRENT = "java/util/concurrent/";
     /** These classes of java.util.concurrent share nothing between threads. */
     private static final String UNSHARED = CONCURRENT + "(TimeUnit|ThreadLocalRandom|Executors|.*Exception)";
+
+    private static final String ACQUISITIONS = "lock|lockInterruptibly|tryLock|acquire|tryAcquire";
 
     private final Class<?> stalls;
     private final Map<ClassLoader, Members> members = Collections.synchronizedMap(new WeakHashMap<>());
@@ -32,7 +37,7 @@ public final class Instrumenter implements ClassFileTransformer {
     /** The JVM loads a class unchanged if this throws, as it does for a method that would become too large. */
     @Override
     public byte[] transform(ClassLoader loader, String name, Class<?> redefined, ProtectionDomain domain, byte[] bytes) {
-        if (name == null || name.startsWith(OWN_PACKAGE) || !canCallStalls(loader)) {
+        if (name == null || EXCLUDED.matcher(name).lookingAt() || !canCallStalls(loader)) {
             return null;
         }
         ClassReader reader = new ClassReader(bytes);
@@ -82,6 +87,8 @@ public final class Instrumenter implements ClassFileTransformer {
             MethodVisitor next = super.visitMethod(access, method, descriptor, signature, exceptions);
             return new MethodVisitor(Opcodes.ASM9, next) {
                 private String line = "";
+                /** An estimate from the order of the instructions, which only decides how often a point is selected. */
+                private int monitors = (access & Opcodes.ACC_SYNCHRONIZED) == 0 ? 0 : 1;
 
                 @Override
                 public void visitLineNumber(int number, Label start) {
@@ -92,7 +99,10 @@ public final class Instrumenter implements ClassFileTransformer {
                 @Override
                 public void visitInsn(int opcode) {
                     if (opcode == Opcodes.MONITORENTER) {
-                        insertBefore("a synchronized block");
+                        insertBefore("a synchronized block", true);
+                        monitors++;
+                    } else if (opcode == Opcodes.MONITOREXIT && monitors > 0) {
+                        monitors--;
                     }
                     super.visitInsn(opcode);
                 }
@@ -101,7 +111,7 @@ public final class Instrumenter implements ClassFileTransformer {
                 public void visitFieldInsn(int opcode, String owner, String name, String type) {
                     if (members.synchronizes(loader, owner, name + type)) {
                         boolean reads = opcode == Opcodes.GETFIELD || opcode == Opcodes.GETSTATIC;
-                        insertBefore((reads ? "a read" : "a write") + " of the volatile " + memberName(owner, name));
+                        insertBefore((reads ? "a read" : "a write") + " of the volatile " + memberName(owner, name), false);
                     }
                     super.visitFieldInsn(opcode, owner, name, type);
                 }
@@ -111,10 +121,10 @@ public final class Instrumenter implements ClassFileTransformer {
                 public void visitMethodInsn(int opcode, String owner, String name, String type, boolean isInterface) {
                     if (owner.startsWith(CONCURRENT)) {
                         if (!name.equals("<init>") && !owner.matches(UNSHARED)) {
-                            insertBefore(memberName(owner, name));
+                            insertBefore(memberName(owner, name), name.matches(ACQUISITIONS));
                         }
                     } else if (members.synchronizes(loader, owner, name + type)) {
-                        insertBefore("the synchronized " + memberName(owner, name));
+                        insertBefore("the synchronized " + memberName(owner, name), true);
                     }
                     super.visitMethodInsn(opcode, owner, name, type, isInterface);
                 }
@@ -124,9 +134,10 @@ public final class Instrumenter implements ClassFileTransformer {
                     super.visitMaxs(stack + 1, locals);
                 }
 
-                private void insertBefore(String operation) {
+                private void insertBefore(String operation, boolean acquiresLock) {
+                    String hook = acquiresLock && monitors == 0 ? "beforeLock" : "beforeOther";
                     super.visitLdcInsn(className + "." + method + "(" + file + line + "), before " + operation);
-                    super.visitMethodInsn(Opcodes.INVOKESTATIC, OWN_PACKAGE + "Stalls", "at", "(Ljava/lang/String;)V", false);
+                    super.visitMethodInsn(Opcodes.INVOKESTATIC, OWN_PACKAGE + "Stalls", hook, "(Ljava/lang/String;)V", false);
                     hasChanged = true;
                 }
             };

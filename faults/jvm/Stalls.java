@@ -11,18 +11,18 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 
 /** Stalls the threads that reach an instrumented point, as the current order specifies, and records each stall. */
 public final class Stalls {
-    /** How often the order is read and the records are written. A long stall notices the heal within this time. */
-    private static final long POLL_MS = 20;
-    /** The length of a round, in longest stalls. Each round selects other threads and points. */
-    private static final int ROUND_LENGTH = 6;
-    /** A thread is stalled for at most this part of a round, so that it still makes progress. */
-    private static final double STALLED_SHARE = 0.5;
-    /** One in this many threads is selected per round. A race needs another thread that overtakes the stalled one. */
+    /** How often the order is read, the records are written, and each thread gets another selection of points. */
+    private static final long TICK_MS = 20;
+    /** One in this many threads is selected at a time, because a race needs another thread that overtakes the stalled one. */
     private static final int THREADS_ONE_IN = 2;
+    /** A selection of threads lasts half a second, which is enough for several requests. */
+    private static final int TICKS_PER_SELECTION = 25;
+    /** Most races lie between two critical sections, so points other than the start of one are selected less often. */
+    private static final int OTHER_POINTS_RARER = 8;
     private static final long NS_PER_MS = 1_000_000;
 
     private static final Queue<String> RECORDS = new ConcurrentLinkedQueue<>();
-    private static final ThreadLocal<Budget> BUDGET = new ThreadLocal<>();
+    private static final ThreadLocal<Selection> SELECTION = new ThreadLocal<>();
     private static volatile Order order;
 
     private Stalls() {}
@@ -33,9 +33,8 @@ public final class Stalls {
         final long seed;
         final long longestMs;
         final long oneIn;
-        final long beganNs = System.nanoTime();
         /** The poller advances it, so that a point need not read the clock. */
-        volatile long round;
+        volatile long tick;
 
         Order(String line) {
             String[] fields = line.split("\t");
@@ -46,44 +45,58 @@ public final class Stalls {
         }
     }
 
-    /** What remains of one thread's stalls in one round. */
-    private static final class Budget {
+    /** What the seed has selected for one thread during one tick. */
+    private static final class Selection {
         Order order;
-        long round;
+        long tick;
+        boolean hasThread;
         long random;
-        long remainingMs;
+        long nextStallNs = System.nanoTime();
     }
 
-    /** Instrumented code calls this before each point, with its description. */
-    public static void at(String point) {
+    /** Instrumented code calls this before it acquires a lock, unless the same method already holds a monitor. */
+    public static void beforeLock(String point) {
+        reach(point, 1);
+    }
+
+    /** Instrumented code calls this before every other point. */
+    public static void beforeOther(String point) {
+        reach(point, OTHER_POINTS_RARER);
+    }
+
+    private static void reach(String point, int rarity) {
         Order current = order;
         if (current == null) {
             return;
         }
-        Budget budget = budgetOf(current);
-        if (budget.remainingMs > 0 && Long.remainderUnsigned(mix(budget.random + point.hashCode()), current.oneIn) == 0) {
-            long random = mix(budget.random ^ budget.remainingMs);
-            long durationMs = Math.min(budget.remainingMs, 1 + Long.remainderUnsigned(random, current.longestMs));
-            budget.remainingMs -= durationMs;
+        Selection selection = selectionOf(current);
+        long random = mix(selection.random + point.hashCode());
+        if (!selection.hasThread || Long.remainderUnsigned(random, current.oneIn * rarity) != 0) {
+            return;
+        }
+        if (System.nanoTime() - selection.nextStallNs >= 0) {
+            long durationMs = 1 + Long.remainderUnsigned(mix(random), current.longestMs);
             stall(current, point, durationMs);
+            // The thread then runs for as long as it was stalled, so it keeps at least half of its time.
+            selection.nextStallNs = System.nanoTime() + durationMs * NS_PER_MS;
         }
     }
 
-    private static Budget budgetOf(Order current) {
-        Budget budget = BUDGET.get();
-        if (budget == null) {
-            budget = new Budget();
-            BUDGET.set(budget);
+    private static Selection selectionOf(Order current) {
+        Selection selection = SELECTION.get();
+        if (selection == null) {
+            selection = new Selection();
+            SELECTION.set(selection);
         }
-        long round = current.round;
-        if (budget.order != current || budget.round != round) {
-            budget.order = current;
-            budget.round = round;
-            budget.random = mix(mix(current.seed + round) + nameOf(Thread.currentThread()).hashCode());
-            boolean isSelected = Long.remainderUnsigned(budget.random, THREADS_ONE_IN) == 0;
-            budget.remainingMs = isSelected ? (long) (STALLED_SHARE * ROUND_LENGTH * current.longestMs) : 0;
+        long tick = current.tick;
+        if (selection.order != current || selection.tick != tick) {
+            long ofThread = mix(current.seed + nameOf(Thread.currentThread()).hashCode());
+            selection.order = current;
+            selection.tick = tick;
+            selection.hasThread = Long.remainderUnsigned(mix(ofThread + tick / TICKS_PER_SELECTION), THREADS_ONE_IN) == 0;
+            selection.random = mix(mix(ofThread) + tick);
         }
-        return budget;
+        return selection;
     }
 
     /** Virtual threads have no name by default. */
@@ -99,8 +112,8 @@ public final class Stalls {
         }
         long fromNs = System.nanoTime();
         try {
-            for (long leftMs = durationMs; leftMs > 0 && order == current; leftMs -= POLL_MS) {
-                Thread.sleep(Math.min(leftMs, POLL_MS));
+            for (long leftMs = durationMs; leftMs > 0 && order == current; leftMs -= TICK_MS) {
+                Thread.sleep(Math.min(leftMs, TICK_MS));
             }
         } catch (InterruptedException interruption) {
             thread.interrupt();
@@ -152,14 +165,14 @@ public final class Stalls {
                 }
                 Order current = order;
                 if (current != null) {
-                    current.round = (System.nanoTime() - current.beganNs) / (ROUND_LENGTH * current.longestMs * NS_PER_MS);
+                    current.tick++;
                 }
                 StringBuilder lines = new StringBuilder();
                 for (String record = RECORDS.poll(); record != null; record = RECORDS.poll()) {
                     lines.append(record);
                 }
                 log.write(lines.toString().getBytes(StandardCharsets.US_ASCII));
-                Thread.sleep(POLL_MS);
+                Thread.sleep(TICK_MS);
             }
         } catch (IOException | InterruptedException error) {
             System.err.println("ordeal: no further threads are stalled in this JVM: " + error);

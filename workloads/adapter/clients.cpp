@@ -83,7 +83,8 @@ std::optional<client::Refused> AdapterProducer::produce(const TopicPartition& to
   batch_ += R"(,"value":")";
   append_base64(batch_, value);
   batch_ += "\"}";
-  if (++batched_ >= kBatchRecords || batch_.size() >= kBatchBytes) flush();
+  if (++batched_ >= kBatchRecords || batch_.size() >= kBatchBytes || unbatched_ > 0) flush();
+  if (unbatched_ > 0) --unbatched_;
   return std::nullopt;
 }
 

@@ -59,6 +59,7 @@ class AdapterProducer final : public client::TransactionalClient {
   std::uint64_t last_number_ = 0;
   std::string batch_;  // records of the next send line
   std::size_t batched_ = 0;
+  std::size_t unbatched_ = 0;  // how many further records of the transaction get a line of their own
   std::optional<Error> fatal_;
   std::vector<client::Reset> resets_;
   std::optional<Message> answered_;  // the last call's, until call() takes it

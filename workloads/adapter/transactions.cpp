@@ -8,6 +8,10 @@ namespace ordeal::adapter {
 
 using Next = client::TxnResult::Next;
 
+// The first records of a transaction reach the library when the workload sends them. In one line with the commit, they
+// would hide what the library does between two sends. Later ones share lines, which is faster.
+constexpr std::size_t kUnbatchedRecords = 16;
+
 client::TxnResult AdapterProducer::call(Message command, int timeout_ms) {
   const std::string name = text_of(command, "cmd");
   flush();
@@ -37,6 +41,7 @@ client::TxnResult AdapterProducer::init(int timeout_ms) { return call({{"cmd", "
 
 client::TxnResult AdapterProducer::begin() {
   failed_ = 0;
+  unbatched_ = kUnbatchedRecords;
   return call({{"cmd", "begin"}}, 0);
 }
 

@@ -8,7 +8,9 @@
 namespace ordeal::workload {
 namespace {
 constexpr Duration kStartPatience = 20s;
-}
+constexpr Duration kAwaitTimeout = 1s;  // a longer wait could make the transaction time out
+constexpr int kAwaitPollMs = 20;
+}  // namespace
 
 TxnClient::TxnClient(ClientContext context, const TxnConfig& txn)
     : context_(std::move(context)),
@@ -74,6 +76,11 @@ void TxnClient::vanish() {
   lives_.stay_away();
 }
 
+void TxnClient::await_outcomes() {
+  const Instant deadline = context_.now() + kAwaitTimeout;
+  while (producer_->client().queued() > 0 && context_.now() < deadline) producer_->poll(kAwaitPollMs);
+}
+
 // The sends and polls of one transaction; what the polls returned.
 std::vector<Taken> TxnClient::steps() {
   std::vector<Taken> taken;
@@ -88,6 +95,8 @@ std::vector<Taken> TxnClient::steps() {
     const auto object = context_.progress.partitions.existing(objects_, random_.below(objects_.size()));
     const std::string key = key_of(context_.config.keys, producer_->next_value());
     (void)producer_->send(objects_[object], object, as_bytes(key), std::nullopt);
+    // Without a share, no random number is used, so that stored simulations replay unchanged.
+    if (txn_.await_share > 0 && chance(txn_.await_share)) await_outcomes();
   }
   return taken;
 }

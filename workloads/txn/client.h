@@ -28,6 +28,7 @@ class TxnClient {
   Status come_up();
   Status round();
   void transact();
+  void await_outcomes();
   std::vector<Taken> steps();
   Status choose_partitions();
   void crash();

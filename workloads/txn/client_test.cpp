@@ -116,6 +116,22 @@ TEST_CASE("a member's polls are committed within the transaction, those of chose
   }
 }
 
+TEST_CASE("with await_share, a send has its outcome before the next one begins") {
+  for (const double share : {1.0, 0.0}) {
+    CAPTURE(share);
+    DrivenClient driven;
+    driven.txn.await_share = share;
+    driven.run(400);
+    int pending = 0;
+    int most_pending = 0;
+    driven.each([&](const history::Record& record) {
+      if (record.function == Function::send) pending += record.type == Type::invoke ? 1 : -1;
+      most_pending = std::max(most_pending, pending);
+    });
+    CHECK((most_pending == 1) == (share > 0));
+  }
+}
+
 TEST_CASE("a process whose transaction's fate is unknown begins no other") {
   DrivenClient driven;
   for (int i = 0; i < 20; ++i) {

@@ -16,6 +16,7 @@ Result<TxnConfig> read_txn_config(const LogConfig& config, const std::string& wh
       {"poll_max", number(&C::poll_max, 1, 10000)},
       {"poll_wait_ms", number(&C::poll_wait_ms, 0, 60000)},
       {"poll_share", number(&C::poll_share, 0, 1)},
+      {"await_share", number(&C::await_share, 0, 1)},
       {"abort_share", number(&C::abort_share, 0, 1)},
       {"subscribe_share", number(&C::subscribe_share, 0, 1)},
       {"reassign_every_s", number(&C::reassign_every_s, 0, 1e6)},

@@ -16,6 +16,7 @@ struct TxnConfig {
   std::int32_t poll_max = 50;      // records of one poll
   std::int32_t poll_wait_ms = 20;  // longest wait of one poll: a transaction is short
   double poll_share = 0.4;         // of the steps; the rest are sends
+  double await_share = 0;          // of the sends wait for their outcome before the next step
   double abort_share = 0.06;       // of the transactions are aborted by choice
   double subscribe_share = 0.5;    // of a client's lives it is a member of the group; the others choose partitions
   double reassign_every_s = 8;     // a client that chooses chooses anew, on average; 0: never

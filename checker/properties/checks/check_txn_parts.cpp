@@ -52,6 +52,9 @@ Part part_of(const Scope& scope, const Txn& txn, std::uint64_t value) {
   const Partition& partition = scope.index.partitions[send.object];
   const std::int64_t at = scope.journal.audited_at[value];
   if (at < 0) {
+    // A commit acknowledges the records that are still pending. They have no offset, so the log must be complete.
+    const bool was_pending = txn.ended == Ended::committed && send.state == Sent::open && send.end_ns > txn.end_ns;
+    if (was_pending && partition.drained && partition.log_start == 0 && !scope.settings.compaction) return Part::missing;
     if (send.state != Sent::ok || send.offset < 0 || (send.flags & kNumberReused) != 0) return Part::undecided;
     const bool decided = partition.decides(send.offset) || (partition.drained && send.offset >= partition.position &&
                                                             send.end_ns < partition.audit_began_ns);

@@ -125,7 +125,7 @@ DESCRIPTIONS = {
     "thread.stall": (
         "Java clients, instances of a Java application, or nodes of `--target kafka`",
         "Stalls single threads of a JVM before they synchronize. The seed selects [threads and points](../guides/thread-stalls.md), and "
-        "each stall lasts up to `by` (default 100ms). Simulations do not support it.",
+        "each stall lasts up to `by` (default 20ms). Simulations do not support it.",
     ),
     "app.request": (
         "instances of your application",
@@ -155,8 +155,8 @@ PARAMETERS = {
     "jitter": "the maximum random delay on top of `by`",
     "listeners": "affect only these listeners: a list of `client`, `replication` and `control` (default: all traffic)",
     "offset": "the clock shift; `-90s` sets the clock back",
-    "one_in": "also reset the connection on one in this many writes (default 0: never); for `thread.stall`, select one in this many points "
-    "(default 40)",
+    "one_in": "also reset the connection on one in this many writes (default 0: never); for `thread.stall`, select one in this many lock "
+    "acquisitions (default 20)",
     "op": "the file operation to affect, such as `read`, `write`, `sync`, `rename` or `any`",
     "operation": "`write` (default), `read` or `all`",
     "outcome": "an [error](injected-errors.md), which without `api` affects each API that can return it; `lose_response`; `hold` until "

@@ -22,8 +22,8 @@ from ordeal.testbed.nemesis import Nemesis
 
 OPTIONS = "JAVA_TOOL_OPTIONS"  # every JVM reads it, however it is launched
 ORDER = "order"
-LONGEST_STALL = "100ms"  # a busy scheduler or a collector pauses a thread for this long, and it is far below Kafka's timeouts
-ONE_IN = 40  # a loop of a Kafka client has about this many points, so that a selected thread stalls at about one of them
+LONGEST_STALL = "20ms"  # a busy scheduler or a collector pauses a thread for this long, and it is far below Kafka's timeouts
+ONE_IN = 20  # a loop of a Kafka client acquires about this many locks, so that a selected thread stalls at about one of them
 FIRST_STALL_S = 10  # an idle JVM reaches few points
 HEAL_S = 3  # an agent reads its order every 20 ms, unless its process is paused or dead
 POLL_S = 0.02

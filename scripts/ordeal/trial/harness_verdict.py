@@ -10,6 +10,7 @@ from ordeal.defects.explanation import Explainer, Explanation
 from ordeal.defects.finding import Finding
 from ordeal.defects.transactions import Transactions
 from ordeal.errors import OrdealError
+from ordeal.jvm import suspects
 from ordeal.situations.journal import read_events
 from ordeal.trial import advice, availability, history_verdict, situation_verdict
 from ordeal.trial.verdict_builder import Row, VerdictBuilder
@@ -47,6 +48,7 @@ def complete(checked: Row, run: Path, promise: str | None, list_all: Callable[[]
         availability.apply_limit(verdict, measured, limit_s)
     _add_breakdowns(verdict, trial, times)
     advice.apply(verdict, run, trial, events, explainer)
+    verdict.add("notes", *suspects.add_to(verdict.violations, run))
     notes = trial.get("notes") or []
     verdict.add("notes", *map(str, notes if isinstance(notes, list) else [notes]), *availability.stalls(measured, faults))
     verdict.add("notes", *pace.notes_of(trial.get("pace", {})))
