@@ -43,6 +43,7 @@ nav:
       - guides/client.md
       - guides/fault-plan.md
       - guides/power-and-disks.md
+      - guides/thread-stalls.md
       - guides/compare.md
       - guides/leader-epochs.md
       - guides/simulation.md

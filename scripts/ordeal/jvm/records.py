@@ -1,4 +1,4 @@
-"""Reads what the agents have recorded in a run directory (docs/formats/trial.md)."""
+"""Reads what the agents have recorded in a run directory (docs/internals/nemesis.md)."""
 
 from collections.abc import Iterator
 from dataclasses import dataclass, fields

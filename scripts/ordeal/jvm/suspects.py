@@ -7,6 +7,7 @@ from typing import Any
 
 from ordeal.jvm import records
 from ordeal.jvm.records import Stall
+from ordeal.terminal import count
 
 Row = dict[str, Any]
 STALLS_PER_VIOLATION = 8  # about as many threads of a host are stalled at the same time
@@ -34,7 +35,9 @@ def add_to(violations: Sequence[Row], run: Path) -> list[str]:
         for stall in chosen:
             examples.setdefault(stall.point, stall)
     first = sorted(examples.values(), key=rank)[:POINTS_SHOWN]
-    return [f"at {shared[stall.point]} of {len(violations)} listed violations, {_described(stall)}" for stall in first]
+    most = max(shared.values(), default=0)
+    near = f"near {most} of {count(len(violations), 'listed violation')}, a thread was stalled at"
+    return [f'{near} {one.point} (first "{one.thread}" of {one.host})' for one in first if shared[one.point] == most]
 
 
 def _around(violation: Row, stalls: Sequence[Stall]) -> list[Stall]:
