@@ -1,7 +1,7 @@
 """Reads what the agents have recorded in a run directory (docs/internals/nemesis.md)."""
 
 from collections.abc import Iterator
-from dataclasses import dataclass, fields
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
@@ -21,9 +21,10 @@ class Stall:
 
 
 def stall_in(row: dict[str, Any], host: str) -> Stall | None:
-    values = {field.name: host if field.name == "host" else row.get(field.name) for field in fields(Stall)}
-    if row.get("event") == "stall" and all(type(values[field.name]) is field.type for field in fields(Stall)):
-        return Stall(**values)  # type: ignore[arg-type]
+    """Returns None for any other event, and for a corrupt one."""
+    match row:
+        case {"event": "stall", "thread": str(thread), "point": str(point), "from_ns": int(from_ns), "to_ns": int(to_ns)}:
+            return Stall(host, thread, point, from_ns, to_ns)
     return None
 
 

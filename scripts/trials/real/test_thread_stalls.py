@@ -56,7 +56,12 @@ def operations(run_directory: Path) -> set[str]:
 
 
 def test_stalls_reach_every_kind_of_point_and_leave_a_correct_program_correct(stalls, run_directory):
-    kinds = {"a synchronized block", "the synchronized Racer$Counter.set", "ReentrantLock.lock", "a write of the volatile Racer$Counter.updates"}
+    kinds = {
+        "a synchronized block",
+        "the synchronized Racer$Counter.set",
+        "ReentrantLock.lock",
+        "a write of the volatile Racer$Counter.updates",
+    }
     with racer(stalls, "safe") as child:
         assert "stalled at Racer.update(Racer.java:" in stalls.begin(fault(by="2ms", one_in=2))
         until(lambda: kinds <= operations(run_directory), WAIT_S, "every kind of point has stalled")
