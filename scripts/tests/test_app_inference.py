@@ -164,7 +164,8 @@ def test_a_rejected_write_explains_only_the_loss_of_its_own_records(hit, delay_m
 
 
 @pytest.mark.parametrize(
-    ("how", "found"), [({}, [ID(1), ID(2)]), ({"Gzip": True}, [ID(1), ID(2)]), ({"Attributes": 3}, []), ({"Attributes": 1}, [])]
+    ("how", "found"),
+    [*(({"Codec": codec}, [ID(1), ID(2)]) for codec in ("none", "gzip", "lz4")), ({"Attributes": 3}, []), ({"Attributes": 1}, [])],
 )
 def test_the_inputs_of_a_request_are_found_unless_its_records_cannot_be_read(how, found):
     data = batches.write({"Records": [{"Value": f"order {ID(2)}"}, {"Key": str(ID(1))}]} | how)

@@ -41,7 +41,7 @@ def test_a_misspelt_option_is_suggested():
 
 @pytest.mark.parametrize("command", COMMANDS)
 def test_every_command_has_help_with_an_example_on_any_machine(command, tmp_path):
-    for name in ("yaml", "jinja2", "markupsafe"):  # not installed yet
+    for name in ("yaml", "jinja2", "markupsafe", "cramjam", "google_crc32c"):  # not installed yet
         (tmp_path / f"{name}.py").write_text("raise ImportError")
     done = ordeal(command, "--help", PYTHONPATH=f"{tmp_path}:{ROOT / 'scripts'}:{ROOT}")
     assert done.returncode == 0, done.stderr

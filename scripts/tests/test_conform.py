@@ -2,9 +2,9 @@
 
 import pytest
 
-from ordeal.conform import cases, compare, generated, known, roles
+from ordeal.conform import cases, compare, generated, known
 from ordeal.errors import OrdealError
-from ordeal.kafka import batches, codec, schema
+from ordeal.kafka import batches, codec, roles, schema
 from ordeal.kafka.primitives import Malformed
 
 APIS = schema.apis()

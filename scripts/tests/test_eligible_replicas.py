@@ -3,6 +3,7 @@
 import pytest
 
 from ordeal.kafka import batches
+from ordeal.kafka.compression import CODECS
 from ordeal.situations.cluster import Partition
 from ordeal.situations.replication import observations
 from ordeal.situations.replication.checks import PartitionChecks
@@ -95,23 +96,23 @@ def decoded_batches(contents, count=200):
 
 def test_the_seed_decides_the_shapes_of_the_batches():
     def shapes(seed):
-        found = decoded_batches(Contents(seed))
+        found = decoded_batches(Contents(seed, CODECS))
         return [(one["Attributes"], [(record["Value"], record.get("Headers")) for record in one["Records"]]) for one in found]
 
     assert shapes(1) == shapes(1) != shapes(2)
 
 
 def test_the_batches_vary_and_their_records_are_recognized():
-    found = decoded_batches(contents := Contents(1))
+    found = decoded_batches(contents := Contents(1, CODECS))
     records = [record for batch in found for record in batch["Records"]]
-    assert {batch["Attributes"] for batch in found} >= {0, batches.GZIP} and {batch["Count"] for batch in found} == {1, 2, 3, 7}
+    assert {batch["Attributes"] for batch in found} == set(range(len(CODECS))) and {batch["Count"] for batch in found} == {1, 2, 3, 7}
     assert {len(record.get("Headers", ())) for record in records} == {0, 1, 3} and {record["Value"] for record in records} > {None, ""}
     assert len({record["Key"] for record in records}) == len(records) and not any(map(contents.difference, records))
 
 
 @pytest.mark.parametrize(("change", "named"), [({"Value": "?"}, "value"), ({"Headers": []}, "headers"), ({"Key": None}, "never written")])
 def test_a_changed_payload_is_a_corrupt_value(change, named):
-    contents = Contents(1)
+    contents = Contents(1, CODECS)
     record = next(one for batch in decoded_batches(contents) for one in batch["Records"] if "Headers" in one)
     assert named in (difference := contents.difference(record | change))
     assert outcome([(1, "changed", 1, 0, difference)]) == "corrupt-value"

@@ -111,7 +111,8 @@ def _candidates(venv: Path, site: Path, terminal: Terminal) -> list[Candidate]:
     def tansu_command(_: Path, port: int) -> Command:
         return [tansu, "broker", *(f"--{option}-url=tcp://127.0.0.1:{port}" for option in ("listener", "advertised-listener"))]
 
-    ours = [file for name in ("ordeal", "jinja2", "markupsafe", "yaml") for file in (site / name).rglob("*") if file.is_file()]
+    packages = ("ordeal", "jinja2", "markupsafe", "yaml", "cramjam", "google_crc32c")
+    ours = [file for name in packages for file in (site / name).rglob("*") if file.is_file()]
     return [
         Candidate("ordeal broker", lambda _, port: [venv / "bin" / "ordeal", "broker", f"--port={port}"], ours, prints_port=True),
         Candidate(f"Apache Kafka {apache.version}", kafka_command, apache.jars),

@@ -236,7 +236,21 @@ def plan_text(name: str) -> str:
 
 
 def by_purpose(found: list[BuiltinPlan]) -> dict[str, list[BuiltinPlan]]:
-    general = ("situations", "search", "mixed", "app", "kills", "pauses", "partitions", "links", "messages", "power", "disks", "clocks", "everything")
+    general = (
+        "situations",
+        "search",
+        "mixed",
+        "app",
+        "kills",
+        "pauses",
+        "partitions",
+        "links",
+        "messages",
+        "power",
+        "disks",
+        "clocks",
+        "everything",
+    )
     of_a_bug = ("acks1-loss", "deaf-follower", "delivery-timeouts", "double-failover", "forgetful-leader", "hard-of-hearing", "late-end",
                 "late-proposal", "lone-tail", "lonely-leader", "longer-follower", "lost-replies", "outsider", "short-heir", "truth",
                 "turncoats", "zombie-controller", "zombie-leader")  # fmt: skip

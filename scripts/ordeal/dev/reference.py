@@ -13,7 +13,7 @@ from ordeal.config import catalog
 from ordeal.defects.table import KNOWN_DEFECTS, NEWEST
 from ordeal.interception import possible_errors
 from ordeal.situations import catalog as situations
-from ordeal.situations import guest
+from ordeal.situations import choices, guest
 from ordeal.situations import settings as situation_settings
 from ordeal.trial import situation_verdict
 
@@ -134,6 +134,7 @@ def pages(commands: list[Command]) -> dict[Path, str]:
         "guest_situations": guest.SITUATIONS,
         "situation_settings": situation_settings,
         "situation_properties": situation_verdict.PROPERTIES,
+        "situation_shapes": choices.SHAPES,
         "known_defects": KNOWN_DEFECTS,
         "newest_kafka": NEWEST,
         "pace": pace,

@@ -9,8 +9,6 @@ import struct
 import time
 from typing import Any
 
-import google_crc32c
-
 from ordeal.kafka import compression
 from ordeal.kafka import primitives as raw
 from ordeal.kafka.primitives import Malformed, Reader
@@ -24,6 +22,8 @@ RECORD_FIELDS = {"Key", "Value", "Headers", "Timestamp", "OffsetDelta"}
 
 
 def crc32c(data: bytes) -> int:
+    import google_crc32c  # --help must work before it is installed
+
     return int(google_crc32c.value(bytes(data)))
 
 

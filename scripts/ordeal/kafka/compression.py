@@ -4,8 +4,6 @@ import gzip
 import struct
 import zlib
 
-import cramjam
-
 from ordeal.kafka.primitives import Malformed, Reader, sized
 
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")  # by their number in a batch's attributes
@@ -14,6 +12,8 @@ XERIAL_HEADER = XERIAL_MAGIC + struct.pack(">ii", 1, 1)
 
 
 def compress(codec: str, data: bytes) -> bytes:
+    import cramjam  # --help must work before it is installed
+
     match codec:
         case "gzip":
             return gzip.compress(data, mtime=0)
@@ -30,6 +30,8 @@ def compress(codec: str, data: bytes) -> bytes:
 
 
 def decompress(number: int, data: bytes) -> bytes:
+    import cramjam
+
     if number >= len(CODECS):
         raise Malformed(f"there is no compression codec {number}")
     try:

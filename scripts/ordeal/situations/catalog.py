@@ -28,7 +28,10 @@ ROUNDS = {name_of(one): str(one.__doc__) for one in rounds.ALL}
 STEPS = {" ".join([verb, *"XY"[: composed.ARITY[verb]]]): str(one.__doc__) for verb, one in composed.VERBS.items()}
 FAULTS = faults.ALL
 PREFIXES = (TOPIC_PREFIX, probes.PREFIX, "probe.")  # of all their topics, groups and transactional ids
-DELETED = [f"{wire.TOPIC}.", *(f"{TOPIC_PREFIX}{name}." for name in (*AREAS["topics"], *SUBJECTS))]  # the prefixes of topics that do not last
+DELETED = [
+    f"{wire.TOPIC}.",
+    *(f"{TOPIC_PREFIX}{name}." for name in (*AREAS["topics"], *SUBJECTS)),
+]  # the prefixes of topics that do not last
 NAMES = ("all", *AREAS, *DESCRIPTIONS)
 
 

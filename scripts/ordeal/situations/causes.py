@@ -34,7 +34,9 @@ class Form(NamedTuple):
         return [*choices.phrases(self.choices), *([] if self.variation == QUIET else ["after a failover"])]
 
 
-def needs_of(violated: str, form: Form, episode_of: Callable[[Form], Episode], work: Callable[[Episode], None], limit_s: float) -> list[str]:
+def needs_of(
+    violated: str, form: Form, episode_of: Callable[[Form], Episode], work: Callable[[Episode], None], limit_s: float
+) -> list[str]:
     """The repetitions run beside faults, so a choice counts only if the episode has passed without it twice, and has failed with it."""
     deadline = time.monotonic() + limit_s
 

@@ -55,6 +55,7 @@ class Cluster:
         self.time_scale = time_scale  # the factor by which this broker's timeouts are longer than those of Ordeal's
         self.pace = Pace()
         self.has_short_timers = False  # the brokers are known to apply the settings of the situations
+        self.is_reference = True  # the brokers are Ordeal's own, with which the search compares others
         self.given_settings: Mapping[str, str] = {}  # that may differ from the defaults
         self.absent: frozenset[int] = frozenset()  # down, paused or isolated, so their metadata may be stale
         self._absences: Counter[int] = Counter()

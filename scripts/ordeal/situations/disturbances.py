@@ -85,14 +85,18 @@ class Interruption:
         episode = self._episode
         if self._has_begun or episode.requests < self._first_request or threading.current_thread() is not self._thread:
             return
-        if isinstance(to, Partition) and self._disturbance in OF_OWN_PARTITION:
-            if len(episode.cluster.roles(to, refresh=False).replicas) >= min(REPLICAS, len(episode.cluster.nodes)):
-                self._begin()
-                OF_OWN_PARTITION[self._disturbance](episode, to)
-        elif self._disturbance in OF_ANY_LEADER and isinstance(to, Partition if episode.cluster.guest_prefix else (Partition, Coordinator)):
-            if episode.has_been_served(to) and len(episode.cluster.roles(episode.partition_of(to), refresh=False).replicas) > 1:
+        if not isinstance(to, Partition | Coordinator) or (isinstance(to, Coordinator) and episode.cluster.guest_prefix):
+            return
+        if self._disturbance in OF_ANY_LEADER:
+            if episode.has_been_served(to) and self._replicas_of(to) > 1:
                 self._begin()
                 OF_ANY_LEADER[self._disturbance](episode, to)
+        elif isinstance(to, Partition) and self._replicas_of(to) >= min(REPLICAS, len(episode.cluster.nodes)):
+            self._begin()
+            OF_OWN_PARTITION[self._disturbance](episode, to)
+
+    def _replicas_of(self, to: Partition | Coordinator) -> int:
+        return len(self._episode.cluster.roles(self._episode.partition_of(to), refresh=False).replicas)
 
     def _begin(self) -> None:
         self._has_begun, self._episode.shape = True, {**self._episode.shape, DISTURBANCE: self._disturbance}

@@ -267,7 +267,9 @@ class Episode:
         if self.cluster.has_tiered_storage and "cleanup.policy" not in settings:
             settings = TIERED | dict(settings)
             self.cluster.tiered_topics.add(self.name)
-        configs = TOPIC_SETTINGS | choices.topic_settings(self.shape) | {"min.insync.replicas": min(2, len(assignments[0]))} | dict(settings)
+        configs = (
+            TOPIC_SETTINGS | choices.topic_settings(self.shape) | {"min.insync.replicas": min(2, len(assignments[0]))} | dict(settings)
+        )
         topic = {
             "Name": self.name,
             "NumPartitions": -1,

@@ -21,6 +21,8 @@ FIELDS: dict[str, dict[str, type]] = {
     "start": {"schema": int, "situations": dict},
     "round": {"name": str, "t": int},
     "offered": {"choices": dict},
+    "compared": {"cases": int},
+    "difference": {"situation": str, "text": str, "steps": list},
     "step": {"name": str},
     "failing": {"name": str},
     "minimized": {},
@@ -66,7 +68,9 @@ class Journal:
         if finding.unix_s:
             return finding
         with self._explaining:
-            return dataclasses.replace(finding, t=finding.t or time.monotonic_ns(), unix_s=time.time(), log_sizes=self._explainer.logs.read())
+            return dataclasses.replace(
+                finding, t=finding.t or time.monotonic_ns(), unix_s=time.time(), log_sizes=self._explainer.logs.read()
+            )
 
     def record_violation(self, finding: Finding, is_derived: bool = False) -> Explanation:
         """A derived violation follows from the stored observations of replication."""
@@ -89,6 +93,13 @@ class Journal:
 
     def is_known_defect(self, finding: Finding) -> bool:
         return bool(self.explain(finding).defect)
+
+    def record_compared(self, cases: int) -> None:
+        self._append("compared", cases=cases)
+
+    def record_difference(self, finding: Finding) -> None:
+        """The tested broker has responded to a generated case in another way than Ordeal's."""
+        self._append("difference", situation=finding.situation, text=finding.text, steps=finding.steps)
 
     def record_round(self, name: str, topic: str) -> None:
         self._append("round", name=name, topic=topic)

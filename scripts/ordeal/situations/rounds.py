@@ -170,7 +170,7 @@ class Rounds:
 
     @contextlib.contextmanager
     def stopped(self, verb: str, nodes: Sequence[int]) -> Iterator[None]:
-        """Keeps one broker or all of them down."""
+        """Keeps one broker or all of them down or paused."""
         fault = of_processes(verb, hosts(nodes))
         if len(nodes) == 1:
             with self._absent(nodes[0], fault):
@@ -179,7 +179,8 @@ class Rounds:
             with self._cluster.failing(), self._faults(fault):
                 self._cluster.outages += 1
                 yield
-        self._cluster.restarts.update(nodes)
+        if verb != "proc.pause":
+            self._cluster.restarts.update(nodes)
 
     @contextlib.contextmanager
     def overtime(self) -> Iterator[None]:
@@ -221,9 +222,8 @@ class Rounds:
         node = next(self._victims)
         with self._slow_replication(slow=node) as began:
             self.wait(0.3, since=began)
-            with self._absent(node, of_processes(verb, f"n{node}")):
+            with self.stopped(verb, [node]):
                 self.wait(down_s)
-            self._cluster.restarts[node] += verb != "proc.pause"
             self.wait(1.2)
 
     @contextlib.contextmanager

@@ -96,6 +96,7 @@ class SituationPhases:
         has_metadata_log = target.spec.target in ("ordeal", "kafka") and target.controllers != "zookeeper"
         cluster = Cluster(brokers, dial, target.patience, target.spec.addresses.port(REPLICATION), has_metadata_log)
         cluster.given_settings, cluster.has_short_timers = target.spec.settings, target.spec.target in ("ordeal", "kafka", "compose")
+        cluster.is_reference = target.controllers == "ordeal"
         can_tier = target.spec.target == "kafka" and cluster.offers("ListOffsets", 8)
         cluster.has_tiered_storage = can_tier and settings.has_tiered_storage(target.spec.settings)
         if target.controllers == "zookeeper":

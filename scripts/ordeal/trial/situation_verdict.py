@@ -12,6 +12,7 @@ from ordeal.situations import catalog, choices
 from ordeal.situations.journal import FILE
 from ordeal.situations.replication import observations, wire
 from ordeal.situations.replication.checks import COMPARED
+from ordeal.terminal import count
 from ordeal.trial.verdict_builder import Row, VerdictBuilder
 
 STEPS_SHOWN = 16
@@ -68,6 +69,7 @@ def apply(
         _add_turned_off(verdict, rows, events)
         verdict.add("situations", *rows.values())
         _add_coverage(verdict, events)
+        _add_differences(verdict, events)
         if unchecked and events[-1]["event"] == "end":
             verdict.doubt(f"the observations of {unchecked[0]} are missing or incomplete")
     if not any(event["event"] == "end" for event in events):
@@ -137,6 +139,15 @@ def _add_coverage(verdict: VerdictBuilder, events: list[Row]) -> None:
         verdict.set_coverage({"pairs": pairs, "covered": pairs - len(missing), "missing": missing})
 
 
+def _add_differences(verdict: VerdictBuilder, events: list[Row]) -> None:
+    texts = [event["text"] for event in events if event["event"] == "difference"]
+    if cases := sum(event["cases"] for event in events if event["event"] == "compared"):
+        verdict.add(
+            "notes", f"{count(cases, 'generated case')} also ran on Ordeal's broker, with {count(len(texts), 'confirmed difference')}"
+        )
+    verdict.add("notes", *(f"unlike on Ordeal's broker, which may be wrong: {text} ({FILE} has the steps)" for text in texts))
+
+
 def _add_turned_off(verdict: VerdictBuilder, rows: dict[str, Row], events: list[Row]) -> None:
     names: dict[str, dict[str, None]] = defaultdict(dict)
     for event in (event for event in events if event.get("option") and event.get("situation") in rows):
@@ -162,9 +173,9 @@ def _add_violations(verdict: VerdictBuilder, explained: list[tuple[Finding, Expl
             promised, status = ("allowed", "allowed") if is_accepted else ("promised", "violated")
             row.update(status=status, promised=promised, why=why, first_violation=len(verdict.violations))
         verdict.violations.append(_violation(finding, explanation, events[0]["situations"].get(finding.situation, ""), faults))
-        if count := counts.pop(name, 0):
+        if number := counts.pop(name, 0):
             known = f"known defect {explanation.defect}; " if explanation.defect else ""
-            times = "once" if count == 1 else f"{count} times, first"
+            times = "once" if number == 1 else f"{number} times, first"
             verdict.fail(f"{finding.property}: {finding.description()} ({known}{times} in {finding.situation})")
 
 

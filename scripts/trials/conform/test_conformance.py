@@ -9,9 +9,9 @@ import pytest
 from harness import ordeal
 from proxy import Proxy
 
-from ordeal.conform import cases, compare, execution, generated, roles, stage, stored
+from ordeal.conform import cases, compare, execution, generated, stage, stored
 from ordeal.conform.cluster import Started
-from ordeal.kafka import codec, schema
+from ordeal.kafka import codec, roles, schema
 from ordeal.kafka.primitives import Malformed
 from ordeal.terminal import Terminal
 

@@ -5,7 +5,6 @@ import random
 import socket
 import time
 
-import pytest
 from harness import ordeal, told, verdict
 
 from ordeal import Broker
@@ -22,6 +21,7 @@ from ordeal.situations.search import search
 from ordeal.situations.search.cases import SUBJECTS, Case, Step
 from ordeal.situations.search.examination import Examination
 from ordeal.situations.search.generation import Generation
+from ordeal.situations.search.lockstep import Lockstep
 from ordeal.situations.search.operations import groups
 from ordeal.situations.search.operations.tables import COMPACTION
 from ordeal.situations.search.player import Failure, Players
@@ -71,7 +71,19 @@ def test_a_correct_cluster_passes_cases_of_every_subject(built, tmp_path):
 
 
 def test_a_failure_is_reduced_to_the_steps_and_choices_that_it_needs(built):
-    verbs = ["write_plain", "read", ELECTION, "write_plain", "write", "look_up_epoch", *["write_plain"] * 6, COMPACTION, "read", REBUILD, "retry"]
+    verbs = [
+        "write_plain",
+        "read",
+        ELECTION,
+        "write_plain",
+        "write",
+        "look_up_epoch",
+        *["write_plain"] * 6,
+        COMPACTION,
+        "read",
+        REBUILD,
+        "retry",
+    ]
     with restartable_cluster("idem.compact_drops_last_seq") as (cluster, stopped):
         examination = examined(cluster, stopped, case_of("generated-table", verbs, {choices.CODEC: "lz4"}))
         assert examination.confirm()
@@ -82,6 +94,7 @@ def test_a_failure_is_reduced_to_the_steps_and_choices_that_it_needs(built):
     assert "(Produce v11: " in failure.finding.steps[-1] and "BaseSequence=0" in failure.finding.steps[-1]
 
 
+@pytest.mark.long
 def test_a_difference_that_time_alone_causes_is_no_violation(built, monkeypatch):
     """The offset expires while the disturbed run waits for a restart."""
 
@@ -99,17 +112,35 @@ def test_a_difference_that_time_alone_causes_is_no_violation(built, monkeypatch)
         assert not examined(cluster, slowly, case_of("generated-classic-group", ["commit", RESTART, "fetch_offsets"])).confirm()
 
 
+def test_a_difference_from_the_reference_is_recorded_with_its_shortest_case(built, tmp_path):
+    """This bug needs no disturbance, so both runs on the tested cluster have it."""
+    verbs = ["write_plain", "write", "read", ELECTION, "skip_sequence"]
+    with restartable_cluster("idem.accept_gap") as (cluster, stopped):
+
+        def generation_of(players):
+            (generation := Generation(players, stopped, victim=1)).allow(120)
+            return generation
+
+        cases = [case_of("generated-log", verbs), case_of("generated-log", verbs[:-1])]
+        Lockstep(Players(cluster), Journal(tmp_path, {})).compare(cases, generation_of)
+    _, compared, difference = read_events(tmp_path)
+    assert compared["cases"] == 2 and "ErrorCode is NONE instead of OUT_OF_ORDER_SEQUENCE_NUMBER" in difference["text"]
+    assert sum("(Produce v" in step for step in difference["steps"]) == 2
+
+
 def test_a_trial_names_the_cause_of_a_lost_state(tmp_path):
     (tmp_path / "p.yaml").write_text("situations: [generated-classic-group]\nrounds: [idle]\nworkload: {name: log, rate: 20}")
-    done = ordeal(tmp_path, "run", "--plan", str(tmp_path / "p.yaml"), "--mutate", "grp.static_swap_unpersisted", "--fail-fast", "--time", "150s")
+    done = ordeal(
+        tmp_path, "run", "--plan", str(tmp_path / "p.yaml"), "--mutate", "grp.static_swap_unpersisted", "--fail-fast", "--time", "150s"
+    )
     found = verdict(tmp_path)
     (violation,) = found["violations"]
     assert done.returncode == 1 and violation["needs"] and f", only {violation['needs'][0]}" in found["sentence"], told(done)
     assert "GroupInstanceId=instance-" in done.stdout and "pairs of choices" in done.stdout
-    assert ordeal(tmp_path, "check", "latest").returncode == 1 and verdict(tmp_path) == verdict(tmp_path) | {"violations": [violation]}
+    assert ordeal(tmp_path, "check", "latest").returncode == 1 and verdict(tmp_path)["violations"] == [violation]
 
 
-def test_a_correct_cluster_passes_episodes_with_any_pair_of_shapes(built, tmp_path):
+def test_a_correct_cluster_passes_episodes_with_random_choices(built, tmp_path):
     with restartable_cluster() as (cluster, _):
         cluster.calm_since, journal = time.monotonic(), Journal(tmp_path, {})
         cluster.faults_over.set()

@@ -44,7 +44,8 @@ class Group:
 
     def commit(self, offset: int, member: Member | None = None, partition: int = TESTED, attempts: int = 0) -> Reply:
         what = f"commit offset {offset} of partition {partition}" + (f" as member {member.name}, epoch {member.epoch}" if member else "")
-        return self.call("OffsetCommit", what, self.commit_fields(offset, member, partition), member and member.commit_version, attempts)
+        version = member.commit_version if member else None
+        return self.call("OffsetCommit", what, self.commit_fields(offset, member, partition), version, attempts)
 
     def fetch(self, stable: bool, partition: int = TESTED, attempts: int = 0) -> Reply:
         fields = {"Topics": [{"Name": self.topic, "PartitionIndexes": [partition]}], "RequireStable": stable}

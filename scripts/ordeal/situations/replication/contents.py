@@ -5,17 +5,16 @@ import random
 import string
 import threading
 import time
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any, NamedTuple
 
 from ordeal.situations.clients.logs import Batch
 
-# Each choice is equally likely. Most are small, because the harness computes the checksum of every batch that it reads, in Python.
+# Each choice is equally likely. Most are small, because the harness decodes every batch that it reads, in Python.
 RECORD_COUNTS = (1, 1, 1, 1, 1, 2, 2, 3, 7)
 VALUE_SIZES = (None, 0, 0, 0, 1, 5, 20, 64)  # from 64 on, a length takes two bytes
 HEADER_COUNTS = (0, 0, 0, 1, 3)
 HEADER_SIZES = (None, 0, 4)
-COMPRESSIONS: tuple[Mapping[str, object], ...] = ({}, {}, {"Gzip": True})  # as fields of a batch
 EARLIER_MAX_MS = 100  # timestamps need not rise; this is too little to change when a segment rolls or is offloaded
 PAYLOADS = 61  # a prime, so that a payload does not keep one position in its batches
 
@@ -28,8 +27,8 @@ class Payload(NamedTuple):
 class Contents:
     """A record's key is unique and determines its payload, so a reader can check the payload. It is thread-safe."""
 
-    def __init__(self, seed: int):
-        self._random = random.Random(seed)
+    def __init__(self, seed: int, codecs: Sequence[str]):
+        self._random, self._codecs = random.Random(seed), codecs
         self._payloads = [self._payload() for _ in range(PAYLOADS)]
         self._numbers = itertools.count(1)
         self._lock = threading.Lock()
@@ -38,7 +37,7 @@ class Contents:
         now_ms = int(time.time() * 1000)
         with self._lock:
             records = [self._record(next(self._numbers), now_ms) for _ in range(self._random.choice(RECORD_COUNTS))]
-            return {"Records": records, **self._random.choice(COMPRESSIONS)}
+            return {"Records": records, "Codec": self._random.choice(self._codecs)}
 
     def difference(self, record: Mapping[str, Any]) -> str:
         """Describes how a decoded record differs from the one that was written with its key, or returns an empty string."""

@@ -16,6 +16,7 @@ from typing import Any, Literal
 
 from ordeal.defects.finding import Finding
 from ordeal.kafka.error_codes import Error
+from ordeal.situations import choices
 from ordeal.situations.clients.logs import FOLLOWER_FETCH, Batch, keys_of
 from ordeal.situations.clients.producers import Producer
 from ordeal.situations.cluster import Partition
@@ -71,7 +72,7 @@ class Walk:
         episode.create_topic(orders, {"segment.ms": 5000})
         self._producer = Producer(episode)
         self.subjects = [self._subject(number) for number in range(PARTITIONS)]
-        self._contents = Contents(self._random.getrandbits(64))
+        self._contents = Contents(self._random.getrandbits(64), choices.shapes_for(episode.cluster)[choices.CODEC])
         self._observations = observations.Writer(journal.run, self._topic, [subject.reassigned for subject in self.subjects])
 
     def _subject(self, number: int) -> Subject:

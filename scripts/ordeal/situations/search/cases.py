@@ -55,6 +55,9 @@ class Case(NamedTuple):
     def is_disturbance(self, step: Step) -> bool:
         return step.verb not in self.clients.OPERATIONS
 
+    def undisturbed(self) -> "Case":
+        return self._replace(steps=tuple(step for step in self.steps if not self.is_disturbance(step)), shape={})
+
     def needs_restart(self) -> bool:
         return any(step.verb in (RESTART, STOP) for step in self.steps)
 

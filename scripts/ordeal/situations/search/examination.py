@@ -56,11 +56,11 @@ class Examination:
         steps = self.failure.case.steps[:-1]
         by_verb = [[step for step in steps if step.verb == verb] for verb in dict.fromkeys(step.verb for step in steps)]
         self._remove_some([*by_verb, *([name] for name in self.failure.case.shape)])
-        while self._remove_some([[part] for part in (*self.failure.case.steps[:-1], *self.failure.case.shape)]):
+        while self._remove_some([*([step] for step in self.failure.case.steps[:-1]), *([name] for name in self.failure.case.shape)]):
             pass
 
     def _remove_some(self, groups: Sequence[Sequence[Part]]) -> bool:
-        """Returns whether several groups could be removed, so that another pass may remove more."""
+        """Returns whether a group could be removed, so that another pass may remove more."""
         case = self.failure.case
         removable = [group for group, fails in zip(groups, self._try([_without(case, group) for group in groups])) if fails]
         together = [[part for group in removable[:count] for part in group] for count in range(2, len(removable) + 1)]

@@ -1,6 +1,7 @@
 """Runs a case once, either with its disturbances and choices, or plainly."""
 
 import contextlib
+import copy
 import dataclasses
 import itertools
 import random
@@ -77,11 +78,12 @@ class Player:
 
     def _failure(self, error: Difference | Violation | Unserved, case: Case) -> Failure:
         run, step = self.run, case.steps[-1] if case.steps else None
-        place: tuple[str, ...]
+        place: tuple[str, ...] = ()
+        expected: list[View] = []
         if isinstance(error, Overdue):
-            violation, place, expected = Violation(error.violated, str(error)), (), []
+            violation = Violation(error.violated, str(error))
         elif isinstance(error, Violation):
-            violation, place, expected = error, (), []
+            violation = error
         elif not step or case.is_disturbance(step) or not run.is_compared:
             raise error
         elif run.is_ambiguous:
@@ -89,7 +91,7 @@ class Player:
         elif isinstance(error, Difference):
             violation, place, expected = rules.violation_of(step.verb, error), error.place(), run.expected_so_far()
         else:
-            violation, place, expected = Violation(error.violated, str(error)), (), run.expected_so_far()
+            violation, expected = Violation(error.violated, str(error)), run.expected_so_far()
         finding = dataclasses.replace(run.finding(case.subject, violation), steps=list(map(str, run.lines)))
         return Failure(case, (violation.property, violation.circumstance, *place), finding, expected, self._durations)
 
@@ -104,7 +106,8 @@ class Player:
         if step.verb in (START, RESTART):
             self._await_start(leaders)
         elif step.verb in (ELECTION, RELOAD, RETURN):
-            for of in {ELECTION: clients.partitions, RELOAD: clients.coordinators, RETURN: leaders}[step.verb]:
+            moved: dict[str, Sequence[Partition | Coordinator]] = {ELECTION: clients.partitions, RELOAD: clients.coordinators}
+            for of in moved.get(step.verb, leaders):
                 disturbances.OF_ANY_LEADER[RETURN if step.verb == RETURN else ELECTION](run, of)
         elif step.verb in disturbances.OF_OWN_PARTITION:
             for at in clients.partitions:
@@ -162,8 +165,14 @@ class Players:
     """Gives each run its own names, and the same timestamps."""
 
     def __init__(self, cluster: Cluster):
-        self.cluster = cluster
+        self.cluster = self._reference = cluster
         self._numbers, self._first_timestamp = itertools.count(1), int(time.time() * 1000) - RECORD_AGE_MS
+
+    def compared_with(self, reference: Cluster) -> "Players":
+        """Returns players whose plain runs are on another cluster."""
+        players = copy.copy(self)
+        players._reference = reference
+        return players
 
     def plain(self, case: Case, is_over: Callable[[], bool]) -> Player:
         return self._player(case, {}, None, is_over)
@@ -175,6 +184,6 @@ class Players:
 
     def _player(self, case: Case, shape: Choices, expected: Sequence[View] | None, is_over: Callable[[], bool]) -> Player:
         name = f"{TOPIC_PREFIX}{case.subject}.{next(self._numbers):06}"  # no name is the beginning of another
-        run = Run(self.cluster, name, case.transaction_version, shape, expected)
+        run = Run(self._reference if expected is None else self.cluster, name, case.transaction_version, shape, expected)
         run.reseed(str(case.seed))
         return Player(run, case, self._first_timestamp, is_over)

@@ -2,6 +2,7 @@
 
 from ordeal.kafka.differences import ABSENT
 from ordeal.kafka.versions import shown
+from ordeal.situations.episodes import table_rules
 from ordeal.situations.outcomes import Violation
 from ordeal.situations.search.run import Difference
 
@@ -54,8 +55,8 @@ def _rule(verb: str, difference: Difference, field: str) -> str:
 
 
 def _rule_of_record(field: str, expected: object, found: object) -> str:
-    if field.startswith("key "):
-        return "wrong-table"
+    if field.startswith("key "):  # of a compacted partition
+        return table_rules.LOST if found == ABSENT else table_rules.RESURRECTED if expected == ABSENT else table_rules.UNEXPLAINED
     if found == ABSENT:
         return "lost-write"
     if expected == ABSENT:

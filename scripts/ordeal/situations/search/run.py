@@ -27,7 +27,8 @@ NOT_IDEMPOTENT = ("InitProducerId", "JoinGroup", "LeaveGroup", "DeleteGroups", "
 WITHOUT_EFFECT = {Error.COORDINATOR_LOAD_IN_PROGRESS, Error.CONCURRENT_TRANSACTIONS, Error.UNKNOWN_TOPIC_OR_PARTITION}
 # These say where a request went, or depend on the number of elections.
 IGNORED = {"ThrottleTimeMs", "ErrorMessage", "RecordErrors", "CurrentLeader", "NodeEndpoints", "LeaderEpoch", "TopicId", "ClientHost",
-           "LogStartOffset", "LogAppendTimeMs", "Brokers", "ControllerId", "LeaderId", "ReplicaNodes", "IsrNodes", "OfflineReplicas"}  # fmt: skip
+           "LogStartOffset", "LogAppendTimeMs", "Brokers", "ControllerId", "LeaderId", "ReplicaNodes", "IsrNodes",
+           "OfflineReplicas"}  # fmt: skip
 NAMES_OF_TOPIC = {"Produce": "Name", "OffsetCommit": "Name", "OffsetFetch": "Name"}  # later versions have an id in its place
 OFFSETS = {"BaseOffset", "Offset", "LowWatermark"}
 # Which of these rejects a stale producer depends on the request's version, and on whether the leader or the coordinator notices first.
@@ -144,7 +145,11 @@ class Run(Episode):
         return True
 
     def until(
-        self, done: Callable[[], Result | None], stalled: Exception, progress: Callable[[], int] = int, is_explained: Callable[[], bool] = bool
+        self,
+        done: Callable[[], Result | None],
+        stalled: Exception,
+        progress: Callable[[], int] = int,
+        is_explained: Callable[[], bool] = bool,
     ) -> Result:
         """No fault is active but the restarts of the runs, so a stall need not outlast the trial to count."""
         results: list[Result] = []

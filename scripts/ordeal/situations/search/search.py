@@ -7,12 +7,14 @@ import random
 from collections import Counter
 from collections.abc import Collection, Iterator
 
+from ordeal.situations import settings
 from ordeal.situations.cluster import Cluster
 from ordeal.situations.journal import Journal
 from ordeal.situations.outcomes import NotReached, Unsupported
 from ordeal.situations.search.cases import SUBJECTS, CaseGenerator
 from ordeal.situations.search.examination import Examination, Inconclusive
 from ordeal.situations.search.generation import Generation, Stopper
+from ordeal.situations.search.lockstep import Lockstep
 from ordeal.situations.search.player import Failure, Players
 from ordeal.situations.search.restarts import Restart
 
@@ -23,10 +25,12 @@ EXAMINATIONS_MAX = 3  # per generation, of failures that do not recur
 
 class Search:
     def __init__(self, cluster: Cluster, journal: Journal, seed: int, situations: Collection[str], is_alone: bool):
-        """Unless the search `is_alone`, it leaves most of the trial to the episodes."""
+        """Unless the search `is_alone`, it leaves most of the trial to the episodes, and does not compare with Ordeal's broker."""
         self._is_alone = is_alone
         self._cluster, self._journal, self._random = cluster, journal, random.Random(f"{seed} search")
         self._players = Players(cluster)
+        is_comparable = not cluster.is_reference and not settings.changing_responses(cluster.given_settings)
+        self._lockstep = Lockstep(self._players, journal) if is_alone and is_comparable else None
         self._generators: dict[str, CaseGenerator] = {}
         for subject in filter(SUBJECTS.__contains__, situations):
             try:
@@ -46,9 +50,13 @@ class Search:
         restarts = list(itertools.islice(self._restarts, math.ceil(RESTARTS / slowness)))
         count = math.ceil(CASES / slowness / len(self._generators))
         cases = [generator.generate(restarts) for generator in self._generators.values() for _ in range(count)]
-        generation = Generation(self._players, stopped, self._random.choice(cluster.nodes))
-        generation.allow(GENERATION_MAX_S, cluster.faults_over.is_set)
-        failures = []
+
+        def generation_of(players: Players) -> Generation:
+            generation = Generation(players, stopped, self._random.choice(cluster.nodes))
+            generation.allow(GENERATION_MAX_S, cluster.faults_over.is_set)
+            return generation
+
+        generation, failures = generation_of(self._players), []
         for (case, covered), outcome in zip(cases, generation.compare([case for case, _ in cases])):
             if isinstance(outcome, NotReached):
                 self._journal.record_missed(case.subject, str(outcome))
@@ -57,6 +65,8 @@ class Search:
             else:
                 self._journal.record_reached(case.subject, choices=covered)
         self._examine(generation, failures)
+        if self._lockstep and not cluster.faults_over.is_set():
+            self._lockstep.compare([case for case, _ in cases], generation_of)
 
     def _examine(self, generation: Generation, failures: list[Failure]) -> None:
         """One bug often fails many cases, so this ends with the first new finding. It begins with the most frequent, shortest failure."""

@@ -97,7 +97,12 @@ class AdminClients(LogClients):
             self._alter("DeleteAcls", {"Filters": [self._acl_filter() | {"PatternTypeFilter": pattern}]}, "delete ACLs")
         else:
             resource = {"ResourceType": TOPIC, "ResourceName": self._entity, "ResourcePatternType": pattern}
-            entry = {"Principal": f"User:{self._entity}", "Host": "*", "Operation": operation, "PermissionType": chance.choice((ALLOW, DENY))}
+            entry = {
+                "Principal": f"User:{self._entity}",
+                "Host": "*",
+                "Operation": operation,
+                "PermissionType": chance.choice((ALLOW, DENY)),
+            }
             self._alter("CreateAcls", {"Creations": [resource | entry]}, "create an ACL")
 
     def _acl_filter(self) -> codec.Values:

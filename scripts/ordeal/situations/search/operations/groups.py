@@ -22,7 +22,11 @@ MEMBERS_MAX = 3
 REBALANCE_MS = 8000  # longer than a fault delays a join
 OF_OFFSETS = {"commit": 4, "commit_as_stale": 2, "fetch_offsets": 2, "delete_offset": 0.7, "delete_group": 0.7, "describe": 2}
 # Apache Kafka otherwise computes an assignment later, and ends a session after 45 s.
-OF_CONSUMER_GROUP = {"consumer.assignment.interval.ms": "0", "consumer.assignor.offload.enable": "false", "consumer.session.timeout.ms": "60000"}
+OF_CONSUMER_GROUP = {
+    "consumer.assignment.interval.ms": "0",
+    "consumer.assignor.offload.enable": "false",
+    "consumer.session.timeout.ms": "60000",
+}
 
 
 class GroupClients(Clients, Generic[AnyMember]):
@@ -49,7 +53,7 @@ class GroupClients(Clients, Generic[AnyMember]):
     def _commit(self, member: Member | None, chance: random.Random) -> None:
         fields = self.group.commit_fields(0, member) | offset_fields(self.group, chance)
         what = "commit offsets" + (f" as member {member.name}, epoch {member.epoch}" if member else "")
-        self.group.call("OffsetCommit", what, fields, member and member.commit_version)
+        self.group.call("OffsetCommit", what, fields, member.commit_version if member else None)
 
     def fetch_offsets(self, chance: random.Random) -> None:
         fetch_offsets(self.group, chance)
@@ -150,7 +154,8 @@ class ClassicGroupClients(GroupClients[ClassicMember]):
 
 class ConsumerGroupClients(GroupClients[ConsumerMember]):
     OPERATIONS: ClassVar[Mapping[str, float]] = {
-        "join": 4, "heartbeat": 5, "revoke": 5, "leave": 1.5, "replace": 1.5, "heartbeat_in_old_epoch": 1, "take_instance": 0.5, **OF_OFFSETS,
+        "join": 4, "heartbeat": 5, "revoke": 5, "leave": 1.5, "replace": 1.5, "heartbeat_in_old_epoch": 1, "take_instance": 0.5,
+        **OF_OFFSETS,
     }  # fmt: skip
 
     def __init__(self, run: Run, first_timestamp: int):

@@ -7,7 +7,7 @@ import itertools
 import random
 import zlib
 from collections import defaultdict
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any, ClassVar
 
 from ordeal.defects.finding import Circumstance
@@ -60,7 +60,7 @@ class TrackedLog(Log):
 
     def records(self, first: int, isolation: int, node: int = 0) -> tuple[View, dict[int, Batch]]:
         """Reads to the end. Returns the ends of the log, and the records by offset."""
-        offset, found = self.offset_at(first), {}
+        offset, found = self.offset_at(first), dict[int, Batch]()
         while True:
             fetched = self.fetch(offset, self.fetch_limit, node, IsolationLevel=isolation)
             if fetched["ErrorCode"]:
@@ -90,8 +90,10 @@ class LogClients(Clients):
         "write": 8, "write_plain": 2, "retry": 3, "skip_sequence": 1, "bump_epoch": 1, "write_in_old_epoch": 1, "write_invalid": 0.5,
         "read": 2, "look_up_time": 2, "look_up_ends": 1, "look_up_epoch": 1.5, "describe_producers": 1, "consume": 1, "delete_records": 1,
     }  # fmt: skip
-    CHECKS = ("retry", "read", "look_up_time", "look_up_ends", "look_up_epoch", "describe_producers", "write_in_old_epoch", "skip_sequence")
-    DISTURBANCES = (*OF_LOGS, DELETION)
+    CHECKS: ClassVar[Sequence[str]] = (
+        "retry", "read", "look_up_time", "look_up_ends", "look_up_epoch", "describe_producers", "write_in_old_epoch", "skip_sequence",
+    )  # fmt: skip
+    DISTURBANCES: ClassVar[Sequence[str]] = (*OF_LOGS, DELETION)
     PARTITIONS = 1
     SETTINGS: ClassVar[Mapping[str, object]] = {}
     RETRIED_BATCHES = IN_FLIGHT
@@ -230,9 +232,15 @@ class LogClients(Clients):
 
         def view() -> View:
             for epoch in sorted(set(log.epochs[log.consumed :])):
-                request = {"ReplicaId": -1, "Topics": [{"Topic": log.at.topic, "Partitions": [{"Partition": log.at.number, "LeaderEpoch": epoch}]}]}
+                request = {
+                    "ReplicaId": -1,
+                    "Topics": [{"Topic": log.at.topic, "Partitions": [{"Partition": log.at.number, "LeaderEpoch": epoch}]}],
+                }
                 reply = self.run.call(log.at, "OffsetForLeaderEpoch", request, f"look up the end of epoch {epoch}")
-                found["end"], found["records"] = only(reply.ok(), "Topics", "Partitions")["EndOffset"], bisect.bisect_right(log.epochs, epoch)
+                found["end"], found["records"] = (
+                    only(reply.ok(), "Topics", "Partitions")["EndOffset"],
+                    bisect.bisect_right(log.epochs, epoch),
+                )
                 if beyond := bisect.bisect_left(log.offsets, found["end"]) - found["records"]:
                     return {"records between the true and the returned end": beyond}
             return {"records between the true and the returned end": 0}

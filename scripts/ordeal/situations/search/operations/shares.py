@@ -61,7 +61,9 @@ class ShareClients(LogClients):
                 if counts or reply.error == Error.NETWORK_EXCEPTION:
                     raise NotReached("a share fetch failed while records may have been locked")
                 return False
-            for row in (one for topic in reply.body["Responses"] for partition in topic["Partitions"] for one in partition["AcquiredRecords"]):
+            for row in (
+                one for topic in reply.body["Responses"] for partition in topic["Partitions"] for one in partition["AcquiredRecords"]
+            ):
                 counts.update(dict.fromkeys(range(row["FirstOffset"], row["LastOffset"] + 1), row["DeliveryCount"]))
             return self._log.offsets[-1] in counts
 

@@ -2,7 +2,7 @@
 
 import functools
 import random
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import ClassVar
 
 from ordeal.situations.clients.groups import Group
@@ -33,8 +33,10 @@ class TransactionClients(LogClients):
         "act_as_zombie": 2, "retry": 1, "skip_sequence": 0.5, "write_plain": 1, "commit_offsets": 1, "fetch_offsets": 2, "read": 3,
         "describe_transactions": 2, "describe_producers": 1, "look_up_ends": 1, "consume": 0.7, "delete_records": 0.5,
     }  # fmt: skip
-    CHECKS = ("describe_transactions", "read", "fetch_offsets", "repeat_end", "act_as_zombie", "describe_producers", "retry", "end", "read")
-    DISTURBANCES = (*OF_LOGS, DELETION, RELOAD)
+    CHECKS: ClassVar[Sequence[str]] = (
+        "describe_transactions", "read", "fetch_offsets", "repeat_end", "act_as_zombie", "describe_producers", "retry", "end", "read",
+    )  # fmt: skip
+    DISTURBANCES: ClassVar[Sequence[str]] = (*OF_LOGS, DELETION, RELOAD)
     PARTITIONS = 2
 
     def __init__(self, run: Run, first_timestamp: int):
