@@ -53,10 +53,10 @@ class Director:
         self._topics = (f"{wire.TOPIC}.{number}" for number in itertools.count(1))
         self._is_faulting = self._is_healed = self._keeps_topics = False
         self._threads: list[threading.Thread] = []
-        self._recovered = threading.Event()
+        self._recovered, self._episodes_may_begin = threading.Event(), threading.Event()
         self._error: Exception | None = None
 
-    def start(self, situations: Collection[str], injector: Injector, servers: list[int], rounds: int = 0) -> None:
+    def start(self, situations: Collection[str], injector: Injector, servers: list[int], rounds: int = 0, searches_first: bool = True) -> None:
         """Without a schedule, the faults end after this number of `rounds`, unless it is 0."""
         # The deletion of a tiered topic can block Apache Kafka for minutes (docs/evidence/findings.md), which would stall every episode.
         self._keeps_topics = self._cluster.has_tiered_storage and not catalog.EPISODES.keys().isdisjoint(situations)
@@ -64,9 +64,13 @@ class Director:
         if self._pursuits:
             self._journal.record_offered(offered_on(self._cluster))
         self._search = Search(self._cluster, self._journal, self._seed, situations, is_alone=not self._pursuits)
+        if not (searches_first and self._search.has_cases()):  # beside the first episodes, a generation takes three times as long
+            self._episodes_may_begin.set()
         if not self._cluster.guest_prefix:
-            self.has_rounds_left = True
-            self._threads.append(self._thread(self._inject, ComposedRounds(injector, self._cluster, self._seed, servers), rounds))
+            self.has_rounds_left, composed_rounds = True, ComposedRounds(injector, self._cluster, self._seed, servers)
+            self._generation_interval = min(len(self._schedule) or math.inf, len(composed_rounds.available))
+            self._next_generation = 0 if searches_first else self._generation_interval
+            self._threads.append(self._thread(self._inject, composed_rounds, rounds))
         self._threads += [self._thread(self._pursue, pursuit) for pursuit in self._pursuits]
 
     def stop_faults(self) -> bool:
@@ -93,6 +97,7 @@ class Director:
         self._cluster.faults_over.set()
         self._cluster.close()
         self._recovered.set()
+        self._episodes_may_begin.set()
 
     def check(self) -> None:
         """Raises an error that has ended a thread."""
@@ -114,6 +119,7 @@ class Director:
         return thread
 
     def _pursue(self, pursuit: Pursuit) -> None:
+        self._episodes_may_begin.wait()
         during_faults = self._thread(pursuit.run_during_faults, self._await_new_feature)
         self._recovered.wait()
         pursuit.run_after_faults(during_faults.join)
@@ -138,6 +144,7 @@ class Director:
                 for text in itertools.cycle(self._schedule):
                     self._run_listed(rounds, text)
         self.has_rounds_left = False
+        self._episodes_may_begin.set()
 
     def _run_listed(self, rounds: ComposedRounds, text: str) -> Counter[str]:
         """Returns the findings of one round. It has a new topic, so it does the same in any schedule, and hides nothing from the next."""
@@ -195,7 +202,7 @@ class Director:
         return walk
 
     def _run_search(self, rounds: Rounds) -> None:
-        """A generation runs before the first round, and again after as many rounds as there are."""
+        """A generation runs after each pass through the rounds, and usually before the first."""
         if not self._search.has_cases() or self.rounds_ended < self._next_generation:
             return
 
@@ -203,11 +210,12 @@ class Director:
             rounds.wait_until(lambda: self.is_workload_ready or self._cluster.faults_over.is_set(), math.inf)
             return rounds.stopped(verb, nodes)
 
-        self._next_generation = self.rounds_ended + min(len(self._schedule) or math.inf, len(rounds.available))
+        self._next_generation = self.rounds_ended + self._generation_interval
         self.round = "of the search"
         rounds.injector.await_heals()
         with rounds.overtime():
             self._search.run_generation(stopped)
+        self._episodes_may_begin.set()
         with contextlib.suppress(NotReached):  # the next round reports a cluster that does not respond
             rounds.recover(STALLED_MAX if self._schedule else 0)
 

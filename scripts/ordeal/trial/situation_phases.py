@@ -31,6 +31,7 @@ from ordeal.terminal import Terminal, count
 from ordeal.testbed import dialer_process, nemesis
 
 FINISH_S = 120
+SEARCH_FROM_S = 60  # in a shorter trial, a generation would leave the rounds too little time
 RESTARTS_MAX = 10  # of brokers that have crashed
 VOLUMES_FROM_BYTES = 10 * 2**30  # of free space; a smaller volume has too few inodes for the topics of a long trial
 STATUS_S = 1.5  # the clients report their totals more often than this
@@ -79,7 +80,9 @@ class SituationPhases:
             spec = target.spec
             self._director = Director(self._cluster, self.journal, spec.seed, spec.rounds, spec.sought_finding * spec.minimizes_round)
             resources.callback(self._director.close)
-            self._director.start(self._situations, self._injector, target.servers(), self.rounds_awaited)
+            is_short = not spec.awaits_rounds and spec.time_s < SEARCH_FROM_S * target.patience**0.5
+            searches_first = bool(spec.required_situations) or not is_short
+            self._director.start(self._situations, self._injector, target.servers(), self.rounds_awaited, searches_first)
             self._resources = resources.pop_all()
         monitor.observers.append(self)
 
