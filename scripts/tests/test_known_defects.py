@@ -32,6 +32,7 @@ CASES = {
     "producer-snapshot": (violation("duplicate", Circumstance.EARLIER_BATCH_REJECTED), [], "0.11.0.3", ""),
     "compaction-divergence": (violation("wrong-table", Circumstance.REPLICA_WAS_ABSENT), [], "", ""),
     "compacted-epoch": (violation("wrong-lookup", Circumstance.END_IN_COMPACTED_EPOCH), [], "", ""),
+    "deleted-timestamp": (violation("wrong-lookup", Circumstance.DELETED_RECORD_COUNTED), [], "", ""),
     "repeated-marker": (violation("lost-commit", Circumstance.MARKER_REPEATED), [], "", ""),
     "KAFKA-14402": (violation("hanging-transaction", Circumstance.WRITE_AFTER_MARKER), [], "", "3.5.2"),
     "KAFKA-13194": (violation("wrong-table", Circumstance.UNCOMMITTED_OVERWRITE), [], "", "3.0.2"),

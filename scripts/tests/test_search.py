@@ -3,6 +3,7 @@
 import itertools
 import json
 import random
+from types import SimpleNamespace
 
 import pytest
 from test_harness_verdict import checked
@@ -15,6 +16,7 @@ from ordeal.kafka.primitives import Malformed
 from ordeal.situations import catalog, choices
 from ordeal.situations.journal import FILE, Journal, read_events
 from ordeal.situations.search import rules
+from ordeal.situations.search.operations.logs import MAX_TIMESTAMP, TrackedLog
 from ordeal.situations.search.run import Difference
 from ordeal.trial import situation_verdict
 
@@ -72,6 +74,21 @@ def test_a_request_is_sent_only_in_versions_that_keep_its_meaning(api, fields, t
 )
 def test_a_difference_names_the_rule_that_it_breaks(verb, api, field, expected, found, rule):
     assert rules.violation_of(verb, Difference(api, "send", field, expected, found)).property == rule
+
+
+@pytest.mark.parametrize(
+    ("timestamps", "sought", "results", "is_explained"),
+    [
+        ([50, 40], MAX_TIMESTAMP, (50, 40), True),
+        ([50, 60], MAX_TIMESTAMP, (50, 60), False),
+        ([50, 60], MAX_TIMESTAMP, (50, -1), False),
+        ([50, 60], 50, (-1, 60), True),
+        ([50, 60], 51, (-1, 60), False),
+        ([50, 60], 50, (50, 60), False),
+    ],
+)
+def test_a_deleted_record_explains_only_the_lookups_that_it_can_change(timestamps, sought, results, is_explained):
+    assert TrackedLog.counts_deleted(SimpleNamespace(timestamps=timestamps, deleted=1), sought, results) == is_explained
 
 
 def journal_of(run):

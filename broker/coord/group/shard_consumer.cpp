@@ -288,10 +288,11 @@ wire::ConsumerGroupDescribeResponse::DescribedGroup GroupShard::describe_consume
             .group_id = group_id};
   }
   const ConsumerGroup& state = group->consumer;
+  const std::int32_t assignment_epoch = state.members().empty() ? state.epoch().epoch : state.target_epoch().epoch;
   Response::DescribedGroup described{.group_id = group_id,
                                      .group_state = std::string(state.state_name()),
                                      .group_epoch = state.epoch().epoch,
-                                     .assignment_epoch = state.target_epoch().epoch,
+                                     .assignment_epoch = assignment_epoch,
                                      .assignor_name = state.assignor(catalog_.config_of(group_id).assignors)};
   for (const auto& [id, member] : state.members()) {
     const CurrentAssignment& current = state.assignment_of(id);

@@ -48,12 +48,6 @@
     at: 1.SupportedFeatures[metadata.version].MaxVersion;
       1.FinalizedFeatures[metadata.version].MinVersionLevel; 1.FinalizedFeatures[metadata.version].MaxVersionLevel
 
-"When the last member leaves a consumer group, its assignment epoch stays, as in Kafka 4.3; Kafka 4.4 raises it to the group epoch":
-  - in: consumers/a-member-joins-and-leaves@0-1
-    at: 9.Groups[$me].AssignmentEpoch
-  - in: consumers/a-static-member-is-succeeded@0-1
-    at: 12.Groups[$me].AssignmentEpoch
-
 "A static member that repeats its join with the same member id is admitted; Kafka returns UNRELEASED_INSTANCE_ID, so a lost response is fatal":
   - in: consumers/a-static-member-is-succeeded@0-1
     at: 8.ErrorCode; 8.ErrorMessage; 8.MemberId; 8.MemberEpoch; 8.HeartbeatIntervalMs; 8.Assignment

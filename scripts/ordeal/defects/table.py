@@ -159,6 +159,14 @@ _DEFECTS = (
         "the returned offset is later than the true end, and not later than the first remaining record of the next epoch",
     ),
     Defect(
+        "deleted-timestamp",
+        "a lookup by time counts deleted records until their segment is gone, so it returns one of them, or misses a later record",
+        OLDEST, "", (),
+        ("wrong-lookup",),
+        _observed(Circumstance.DELETED_RECORD_COUNTED),
+        "the largest timestamp that is returned belongs to a deleted record, or nothing is found for a time that a deleted record reaches",
+    ),
+    Defect(
         "repeated-marker",
         "with transaction version 1, a late copy of a marker ends the producer's next transaction",
         OLDEST, "", ("exactly-once",),

@@ -56,7 +56,9 @@ class Director:
         self._recovered, self._episodes_may_begin = threading.Event(), threading.Event()
         self._error: Exception | None = None
 
-    def start(self, situations: Collection[str], injector: Injector, servers: list[int], rounds: int = 0, searches_first: bool = True) -> None:
+    def start(
+        self, situations: Collection[str], injector: Injector, servers: list[int], rounds: int = 0, searches_first: bool = True
+    ) -> None:
         """Without a schedule, the faults end after this number of `rounds`, unless it is 0."""
         # The deletion of a tiered topic can block Apache Kafka for minutes (docs/evidence/findings.md), which would stall every episode.
         self._keeps_topics = self._cluster.has_tiered_storage and not catalog.EPISODES.keys().isdisjoint(situations)

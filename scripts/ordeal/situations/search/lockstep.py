@@ -40,8 +40,11 @@ class Lockstep:
                 (one for one in outcomes if isinstance(one, Failure) and one.expected), key=lambda one: len(one.case.steps)
             )
             self._journal.record_compared(outcomes.count(None) + len(differences))
-            for difference in itertools.islice((one for one in differences if one.place not in self._reported), EXAMINATIONS_MAX):
+            for difference in itertools.islice(filter(self._is_new, differences), EXAMINATIONS_MAX):
                 self._examine(Examination(generation, difference))
+
+    def _is_new(self, difference: Failure) -> bool:
+        return difference.place not in self._reported and not self._journal.is_known_defect(difference.finding)
 
     def _examine(self, examination: Examination) -> None:
         with contextlib.suppress(Inconclusive):  # a later generation can find it again

@@ -26,7 +26,7 @@ SETTINGS = {
     GROUP: {"consumer.heartbeat.interval.ms": (6000, 7000, 1), "share.auto.offset.reset": ("earliest", "latest", "never")},
 }
 BARRIER = "file.delete.delay.ms"  # any value of it is harmless
-QUOTAS = ("producer_byte_rate", "consumer_byte_rate", "request_percentage")
+QUOTAS = ("producer_byte_rate", "consumer_byte_rate")
 SCRAM_SHA_256, SCRAM_SHA_512 = 1, 2
 ANY, LITERAL, PREFIXED, READ, WRITE, DENY, ALLOW = 1, 3, 4, 3, 4, 2, 3  # of ACLs
 

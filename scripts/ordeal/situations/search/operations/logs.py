@@ -36,6 +36,7 @@ class TrackedLog(Log):
     def __init__(self, run: Run, at: Partition):
         super().__init__(run, at, is_empty=True)
         self.offsets: list[int] = []
+        self.timestamps: list[int] = []
         self.epochs: list[int] = []  # the leader epoch of each record
         self.deleted = 0  # records, in each run
         self.consumed = 0  # records that no operation uses any more, and which a disturbance may delete
@@ -56,7 +57,15 @@ class TrackedLog(Log):
         if reply.error or (first := offset_of(reply)) < self.offset_at(len(self.offsets)):
             return False
         self.offsets += range(first, first + len(batch["Records"]))
+        self.timestamps += (record.get("Timestamp", batch["BaseTimestamp"]) for record in batch["Records"])
         return True
+
+    def counts_deleted(self, sought: int, results: tuple[int, int]) -> bool:
+        """Whether a lookup that includes the deleted records explains one of these two timestamps."""
+        deleted = self.timestamps[: self.deleted]
+        if sought == MAX_TIMESTAMP:
+            return max(results) in deleted and max(results) >= max(self.timestamps[self.deleted :], default=0)
+        return min(results) == -1 and max(deleted, default=-1) >= sought
 
     def records(self, first: int, isolation: int, node: int = 0) -> tuple[View, dict[int, Batch]]:
         """Reads to the end. Returns the ends of the log, and the records by offset."""
@@ -214,9 +223,17 @@ class LogClients(Clients):
         if log.consumed == log.deleted:  # otherwise the result may be a record that only one run has
             for _ in range(3):
                 timestamp = self.first_timestamp + int(chance.random() * RECORD_INTERVAL_MS * (len(log.offsets) + 5))
-                self.run.list_offset(log.at, timestamp, chance.randrange(2))
+                self._look_up(log, timestamp, chance.randrange(2))
             if self.run.cluster.offers("ListOffsets", 7):
-                self.run.list_offset(log.at, MAX_TIMESTAMP, version=7)
+                self._look_up(log, MAX_TIMESTAMP, 0, version=7)
+
+    def _look_up(self, log: TrackedLog, timestamp: int, isolation: int, version: int | None = None) -> None:
+        try:
+            self.run.list_offset(log.at, timestamp, isolation, version)
+        except Difference as difference:
+            if difference.field.endswith("Timestamp") and log.counts_deleted(timestamp, (difference.expected, difference.found)):
+                difference.circumstance = Circumstance.DELETED_RECORD_COUNTED
+            raise
 
     def look_up_ends(self, chance: random.Random) -> None:
         log = chance.choice(self.logs)
