@@ -89,8 +89,8 @@ std::string client_anomaly(const Judged& of, Prop prop) {
       library_that_sent(*of.index.history, prop->needs == nullptr ? tally.client_value : history::kNoValue);
   const char* plural = tally.client == 1 ? "" : "s";
   if (prop == &kFusedTransactions || prop == &kTornTransaction || prop == &kLostCommit) {
-    return fmt::format("{} caused {} case{} of {} by ending a transaction before it had sent all of its records", library,
-                       grouped(tally.client), plural, prop->name);
+    return fmt::format("{} caused {} case{} of {} by ending a transaction before it had sent all of its records",
+                       library, grouped(tally.client), plural, prop->name);
   }
   if (prop != &kDuplicate) {
     return fmt::format("{} caused {} case{} of {} by reusing sequence numbers", library, grouped(tally.client), plural,

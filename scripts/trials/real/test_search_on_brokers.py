@@ -5,6 +5,7 @@ import random
 import socket
 import time
 
+import pytest
 from harness import ordeal, told, verdict
 
 from ordeal import Broker
