@@ -17,7 +17,7 @@ from ordeal.tail import Tail
 CLIENT = "client"
 MESSAGES_MAX, LINES_MAX, LINE_LENGTH = 80, 12, 400
 BEFORE_NS = 2 * 10**9
-EXCHANGE = re.compile(r"(.*): (?:accepted by (n\d+)|(n\d+) returned (\w+))")
+EXCHANGE = re.compile(r"(.*): (?:accepted by (n\d+)|(n\d+) returned (\w+))( \(\w+ v\d+: .*\))?", re.DOTALL)
 RESPONSE = re.compile(r"(n\d+) ((?:acknowledged|appended) .*)")
 NOTABLE = re.compile(r" (WARN|ERROR|FATAL|warn|error) ")
 CHANGE = re.compile(r"Truncating to|starts at|ISR updated|partition\.")
@@ -64,7 +64,7 @@ def _condensed(found: list[Message]) -> list[Message]:
 def _of_step(step: str) -> list[Message]:
     if match := EXCHANGE.fullmatch(step):
         node = match[2] or match[3]
-        return [Message(match[1], CLIENT, node), Message(match[4] or "success", node, CLIENT)]
+        return [Message(match[1] + (match[5] or ""), CLIENT, node), Message(match[4] or "success", node, CLIENT)]
     return [Message(match[2], match[1], CLIENT) if (match := RESPONSE.fullmatch(step)) else Message(step)]
 
 

@@ -1,5 +1,7 @@
 """Tests our share groups (KIP-932) with librdkafka: their start offset, their isolation level, and their state after restarts."""
 
+import subprocess
+import sys
 import time
 
 import pytest
@@ -9,6 +11,17 @@ from harness import until
 QUICK = {"group.share.min.heartbeat.interval.ms": 100, "group.share.heartbeat.interval.ms": 100, "group.share.assignment.interval.ms": 0,
          "offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1,
          "errors.deadletterqueue.auto.create.topics.enable": "true"}  # fmt: skip
+REJECTING = """
+import signal, sys
+from confluent_kafka import AcknowledgeType, ShareConsumer
+consumer = ShareConsumer({"bootstrap.servers": sys.argv[1], "group.id": "outage", "share.acknowledgement.mode": "explicit"})
+consumer.subscribe(["outage"])
+while not (messages := list(consumer.poll(0.2))):
+    pass
+consumer.acknowledge(messages[0], AcknowledgeType.REJECT)
+print("failed" if any(consumer.commit_sync(2).values()) else "committed", flush=True)
+signal.pause()
+"""
 
 
 @pytest.fixture(scope="module")
@@ -189,19 +202,18 @@ def test_a_topic_that_does_not_qualify_gets_no_dead_letters(quick, topic, config
 
 
 def test_a_rejection_does_not_take_effect_without_its_dead_letter(quick):
-    from confluent_kafka import AcknowledgeType
-
+    """The first consumer has a process of its own, because its `close` has no timeout, and no broker is up then."""
     queue = with_dead_letters(quick, "outage", "dlq.outage")
     create(queue, "dlq.outage", OPTED_IN, replica_assignment=[[3]])
     queue.write("bad")
     quick.stop_node(3)
-    consumer = queue.consumer()
-    (message,) = until(lambda: list(consumer.poll(0.2)), 60, "the record is delivered")
-    consumer.acknowledge(message, AcknowledgeType.REJECT)
-    assert any(consumer.commit_sync(2).values())
-    for node in (1, 2):
-        quick.kill_node(node)
-    consumer.close()
+    with subprocess.Popen([sys.executable, "-c", REJECTING, quick.bootstrap], stdout=subprocess.PIPE, text=True) as consumer:
+        try:
+            assert consumer.stdout.readline() == "failed\n"
+            for node in (1, 2):
+                quick.kill_node(node)
+        finally:
+            consumer.kill()
     quick.start()
     queue.work_off("bad", {"bad": "REJECT"})
     assert dead_letters(queue, "dlq.outage") == {0: b"bad"}

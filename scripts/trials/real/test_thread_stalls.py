@@ -19,6 +19,7 @@ from ordeal.toolchain import java
 from ordeal.trial import options
 
 RACER = ROOT / "scripts" / "trials" / "programs" / "Racer.java"
+SUBJECT = "faults/jvm"  # the runner selects a test by the directories that it names
 WAIT_S = 120
 ATTEMPTS = 4  # to find the race of the Java producer, which one trial can miss
 
