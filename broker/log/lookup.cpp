@@ -25,6 +25,23 @@ Result<std::optional<TimestampOffset>> find_record(const wire::BatchView& batch,
   }
 }
 
+// The largest timestamp of the records of `batch` with offset >= from.
+Result<WallMs> largest_time_in(const wire::BatchView& batch, Offset from) {
+  if (batch.base_offset() >= from) return batch.max_timestamp();
+  WallMs largest = kNoTimestamp;
+  if (batch.last_offset() < from) return largest;
+  if (!batch.crc_ok()) return fail(Errc::corrupt, "a batch fails its checksum");
+  auto reader = wire::RecordReader::open(batch);
+  if (!reader) return fail(reader.error());
+  wire::Record record;
+  while (true) {
+    const auto more = reader->next(record);
+    if (!more) return fail(more.error());
+    if (!*more) return largest;
+    if (record.offset >= from) largest = std::max(largest, record.timestamp);
+  }
+}
+
 }  // namespace
 
 // An entry that names another batch, or none, is not believed.
@@ -70,14 +87,18 @@ Result<std::optional<TimestampOffset>> TimeLookup::run() {
 
 Result<WallMs> LargestTime::run() {
   for (const LookupPart& part : parts_) {
+    Result<WallMs> largest = kNoTimestamp;
     const auto end =
         Segment::scan_file(*part.file, part.name, 0, part.size,
                            [&](const wire::BatchView& batch, std::uint64_t) -> std::optional<std::string> {
                              if (batch.base_offset() >= limit_) return std::string("limit");
-                             if (batch.base_offset() >= log_start_) best_ = std::max(best_, batch.max_timestamp());
+                             largest = largest_time_in(batch, log_start_);
+                             if (!largest) return largest.error().text;
+                             best_ = std::max(best_, *largest);
                              return std::nullopt;
                            });
     if (!end) return fail(end.error());
+    if (!largest) return fail(largest.error().at(part.name));
   }
   return best_;
 }

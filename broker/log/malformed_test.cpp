@@ -134,6 +134,13 @@ TEST_CASE("a client's LogAppendTime flag is ignored, and is rejected if the topi
   CHECK(refused.records.size() == 1);
 }
 
+TEST_CASE("the largest timestamp is found in a batch whose first records are deleted") {
+  TestLog t;
+  t.append({.records = 4});
+  REQUIRE(t.log->advance_log_start(2, 4));
+  CHECK(found(t.log->max_timestamp(4)).offset == 3);
+}
+
 TEST_CASE("a marker has a timestamp like any record, so the largest timestamp is found after a transaction") {
   TestLog t;
   t.append({.timestamp = kTestNow - 100, .producer = 7, .epoch = 0, .sequence = 0, .transactional = true});

@@ -17,7 +17,7 @@ from ordeal.situations import catalog, choices
 from ordeal.situations.journal import FILE, Journal, read_events
 from ordeal.situations.search import rules
 from ordeal.situations.search.operations.logs import MAX_TIMESTAMP, TrackedLog
-from ordeal.situations.search.run import Difference
+from ordeal.situations.search.run import Difference, Run
 from ordeal.trial import situation_verdict
 
 TOPIC_IDS = {"t": "AAAAAAAAAAAAAAAAAAAAZw"}
@@ -89,6 +89,19 @@ def test_a_difference_names_the_rule_that_it_breaks(verb, api, field, expected, 
 )
 def test_a_deleted_record_explains_only_the_lookups_that_it_can_change(timestamps, sought, results, is_explained):
     assert TrackedLog.counts_deleted(SimpleNamespace(timestamps=timestamps, deleted=1), sought, results) == is_explained
+
+
+def test_a_view_ignores_the_order_of_a_list_and_the_code_by_which_a_version_fences():
+    def view(api, **response):
+        return Run(SimpleNamespace(time_scale=1, brokers={}), "run", 1, {}, None)._view_of(api, response, int)
+
+    def fenced(code):
+        topics = [{"Name": "run", "ResultsByPartition": [{"PartitionIndex": 0, "PartitionErrorCode": code}]}]
+        return view("AddPartitionsToTxn", ResultsByTopicV3AndBelow=topics)
+
+    assert fenced(47) == fenced(90) != fenced(0)
+    entity = [{"EntityType": "user"}, {"EntityType": "client-id"}]
+    assert view("DescribeClientQuotas", Entries=[{"Entity": entity}]) == view("DescribeClientQuotas", Entries=[{"Entity": entity[::-1]}])
 
 
 def journal_of(run):

@@ -33,6 +33,7 @@ CASES = {
     "compaction-divergence": (violation("wrong-table", Circumstance.REPLICA_WAS_ABSENT), [], "", ""),
     "compacted-epoch": (violation("wrong-lookup", Circumstance.END_IN_COMPACTED_EPOCH), [], "", ""),
     "deleted-timestamp": (violation("wrong-lookup", Circumstance.DELETED_RECORD_COUNTED), [], "", ""),
+    "lost-credential": (violation("changed-response", Circumstance.CREDENTIAL_LOST), [], "3.4.1", ""),
     "repeated-marker": (violation("lost-commit", Circumstance.MARKER_REPEATED), [], "", ""),
     "KAFKA-14402": (violation("hanging-transaction", Circumstance.WRITE_AFTER_MARKER), [], "", "3.5.2"),
     "KAFKA-13194": (violation("wrong-table", Circumstance.UNCOMMITTED_OVERWRITE), [], "", "3.0.2"),

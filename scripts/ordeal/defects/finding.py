@@ -28,6 +28,7 @@ class Circumstance(StrEnum):
     VALUE_REMOVED = "value-removed"  # the replica no longer has a value that was neither overwritten nor deleted
     END_IN_COMPACTED_EPOCH = "end-in-compacted-epoch"  # the returned offset lies among the removed records of the next epoch
     DELETED_RECORD_COUNTED = "deleted-record-counted"  # a lookup by time would have matched a record below the log start offset
+    CREDENTIAL_LOST = "credential-lost"  # and one of the same SCRAM mechanism has been deleted
     RECORD_REPLACED = "record-replaced"  # clients have seen two records at the offset
     MARKER_REPEATED = "marker-repeated"  # with transaction version 1, and it has ended every affected record
     EARLIER_BATCH_REJECTED = "earlier-batch-rejected"  # after a broker failure, although the retry of the last batch was recognized

@@ -167,6 +167,14 @@ _DEFECTS = (
         "the largest timestamp that is returned belongs to a deleted record, or nothing is found for a time that a deleted record reaches",
     ),
     Defect(
+        "lost-credential",
+        "SCRAM credentials are lost if they are added together with the deletion of their mechanism's last credential",
+        "3.5.0", "", (),
+        ("changed-response",),
+        _observed(Circumstance.CREDENTIAL_LOST),
+        "an acknowledged credential is not listed, and the trial has deleted one of the same mechanism",
+    ),
+    Defect(
         "repeated-marker",
         "with transaction version 1, a late copy of a marker ends the producer's next transaction",
         OLDEST, "", ("exactly-once",),

@@ -69,6 +69,7 @@ class Cluster:
         self.effects: Counter[str] = Counter()  # by what was attempted and no nemesis verifies: how often it took effect
         self.has_tiered_storage = False
         self.tiered_topics: set[str] = set()
+        self.deleted_credentials: set[str] = set()  # the kinds of which any user's was deleted
         self.transactions = 0  # that the episodes have ended
         self.calm_since: float | None = None  # by the clock `pace`: when the cluster had recovered from the last fault of the trial
         self.faults_over = threading.Event()

@@ -49,7 +49,7 @@ def restartable_cluster(mutation="", nodes=3):
 
 def events_of_generation(directory, subjects, mutation="", nodes=3):
     with restartable_cluster(mutation, nodes) as (cluster, stopped):
-        search.Search(cluster, Journal(directory, {}), 1, subjects, is_alone=True).run_generation(stopped)
+        search.Search(cluster, Journal(directory, {}), 1, subjects, is_alone=False).run_generation(stopped)
     return read_events(directory)
 
 

@@ -47,7 +47,7 @@ def test_a_simulation_adds_partitions_and_removes_a_broker(tmp_path):
 
 
 def test_every_built_in_plan_but_those_of_programs_situations_and_zookeeper_can_be_simulated():
-    for name in set(plans.names()) - {"app", "app-commits", "app-steps", "search", "situations", "zookeeper"}:
+    for name in set(plans.names()) - {"app", "app-commits", "app-steps", "client-threads", "search", "situations", "zookeeper"}:
         done = subprocess.run([paths.binary("ordeal-sim"), "--plan", name, "--show-world"], capture_output=True, text=True)
         assert done.returncode == 0, told(done)
 

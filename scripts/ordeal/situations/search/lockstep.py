@@ -35,7 +35,7 @@ class Lockstep:
     def compare(self, cases: Sequence[Case], generation_of: Callable[[Players], Generation]) -> None:
         with reference_for(self._players.cluster) as reference:
             generation = generation_of(self._players.compared_with(reference))
-            outcomes = generation.compare([case.undisturbed() for case in cases])
+            outcomes = generation.compare([case.undisturbed() for case in cases if case.clients.IS_SPECIFIED])
             differences = sorted(
                 (one for one in outcomes if isinstance(one, Failure) and one.expected), key=lambda one: len(one.case.steps)
             )

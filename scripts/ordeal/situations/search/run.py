@@ -174,14 +174,17 @@ class Run(Episode):
     def _view_of(self, api: str, response: codec.Values, position: Callable[[int], int]) -> View:
         def cleaned(value: Any, name: str = "") -> Any:
             if isinstance(value, list):
-                return sorted(value) if all(isinstance(one, int | str) for one in value) else [cleaned(one) for one in value]
+                has_labels = any(isinstance(one, dict) and not one.keys().isdisjoint(differences.LABELS) for one in value)
+                return list(map(cleaned, value)) if has_labels else sorted(map(cleaned, value), key=repr)
             if isinstance(value, dict):
                 if value.get("Topic") in COORDINATOR_TOPICS:  # the partition depends on the group's name
                     value = {"Topic": value["Topic"]}
                 if error := value.get("ErrorCode"):  # the other fields are then undefined
                     labels = {key: value[key] for key in differences.LABELS if key in value and key not in ("ProducerId", "BaseOffset")}
-                    value = labels | {"ErrorCode": name_of(Error.PRODUCER_FENCED if error in STALE_PRODUCER else error)}
+                    value = labels | {"ErrorCode": error}
                 return {key: cleaned(one, key) for key, one in value.items() if key not in IGNORED and key != NAMES_OF_TOPIC.get(api)}
+            if name.endswith("ErrorCode") and value:
+                return name_of(Error.PRODUCER_FENCED if value in STALE_PRODUCER else value)
             return position(value) if name in OFFSETS and value >= 0 else value
 
         return self._roles.response(schema.find(api).response, cleaned(response))

@@ -19,6 +19,7 @@ from ordeal.situations.search.player import Failure, Players
 from ordeal.situations.search.restarts import Restart
 
 CASES, RESTARTS = 49, 2  # per generation; a slower broker gets fewer of both
+CASES_ALONE = 84  # most of a generation's time goes to its restarts
 GENERATION_MAX_S = 40
 EXAMINATIONS_MAX = 3  # per generation, of failures that do not recur
 
@@ -46,9 +47,9 @@ class Search:
 
     def run_generation(self, stopped: Stopper) -> None:
         """No other fault may be active. The trial's end abandons the cases, but not the examination of one that has failed."""
-        cluster, slowness = self._cluster, self._cluster.time_scale ** (0.5 if self._is_alone else 1)
-        restarts = list(itertools.islice(self._restarts, math.ceil(RESTARTS / slowness)))
-        count = math.ceil(CASES / slowness / len(self._generators))
+        cluster = self._cluster
+        restarts = list(itertools.islice(self._restarts, math.ceil(RESTARTS / cluster.time_scale)))
+        count = math.ceil((CASES_ALONE if self._is_alone else CASES / cluster.time_scale) / len(self._generators))
         cases = [generator.generate(restarts) for generator in self._generators.values() for _ in range(count)]
 
         def generation_of(players: Players) -> Generation:

@@ -5,14 +5,16 @@ import random
 from collections.abc import Mapping
 from typing import ClassVar
 
+from ordeal.defects.finding import Circumstance
 from ordeal.kafka import codec
+from ordeal.kafka.differences import ABSENT
 from ordeal.situations import disturbances
 from ordeal.situations.clients.logs import batch_of
 from ordeal.situations.cluster import Cluster, only
 from ordeal.situations.episode import GROUP, TOPIC
 from ordeal.situations.outcomes import NotReached, Unsupported
 from ordeal.situations.search.operations.logs import LogClients
-from ordeal.situations.search.run import Run
+from ordeal.situations.search.run import Difference, Run, View
 
 SET, DELETE, APPEND, SUBTRACT = range(4)  # the operations of IncrementalAlterConfigs
 LARGE_BYTES = 20_000
@@ -43,6 +45,7 @@ class AdminClients(LogClients):
         super().__init__(run, first_timestamp)
         (self._at,) = self.partitions
         self._entity = f"{run.name}.entity"  # no client has this name
+        self._credentials: set[str] = set()
         self._barriers, self._is_current = itertools.count(60_001), True
 
     @classmethod
@@ -51,9 +54,10 @@ class AdminClients(LogClients):
         if not cluster.has_metadata_log:
             raise Unsupported("the brokers may apply changes in any order")
 
-    def _alter(self, api: str, request: codec.Values, what: str) -> None:
-        self.run.call(None, api, request, what)
+    def _alter(self, api: str, request: codec.Values, what: str) -> bool:
+        """Returns whether the change was accepted."""
         self._is_current = False
+        return not self.run.call(None, api, request, what).error
 
     def _await_changes(self) -> None:
         """A broker applies the metadata log in order, so one that has a new setting has all earlier changes."""
@@ -88,8 +92,13 @@ class AdminClients(LogClients):
     def alter_credentials(self, chance: random.Random) -> None:
         credential = {"Name": self._entity, "Mechanism": chance.choice((SCRAM_SHA_256, SCRAM_SHA_512))}
         secret = {"Iterations": chance.randint(4096, 8192), "Salt": chance.randbytes(16), "SaltedPassword": chance.randbytes(32)}
-        request = {"Deletions": [credential]} if chance.random() < 0.4 else {"Upsertions": [credential | secret]}
-        self._alter("AlterUserScramCredentials", request, "change a credential")
+        name = _name_of(credential)
+        if chance.random() < 0.4:
+            self.run.cluster.deleted_credentials.add(name)
+            self._credentials.discard(name)
+            self._alter("AlterUserScramCredentials", {"Deletions": [credential]}, "delete a credential")
+        elif self._alter("AlterUserScramCredentials", {"Upsertions": [credential | secret]}, "set a credential"):
+            self._credentials.add(name)
 
     def alter_acls(self, chance: random.Random) -> None:
         pattern, operation = chance.choice((LITERAL, PREFIXED)), chance.choice((READ, WRITE))
@@ -128,5 +137,24 @@ class AdminClients(LogClients):
         self._await_changes()
         components = [{"EntityType": "client-id", "MatchType": 0, "Match": self._entity}]
         self.run.call(self._at, "DescribeClientQuotas", {"Components": components}, "describe the quotas")
-        self.run.call(self._at, "DescribeUserScramCredentials", {"Users": [{"Name": self._entity}]}, "describe the credentials")
         self.run.call(self._at, "DescribeAcls", self._acl_filter(), "describe the ACLs")
+        self._describe_credentials()
+
+    def _describe_credentials(self) -> None:
+        api, what = "DescribeUserScramCredentials", "describe the credentials"
+
+        def view() -> View:
+            results = self.run.call(self._at, api, {"Users": [{"Name": self._entity}]}, what).body.get("Results", ())
+            return {_name_of(row): row["Iterations"] for result in results for row in result["CredentialInfos"]}
+
+        try:
+            self.run.compare(api, what, view)
+        except Difference as difference:
+            is_missing = ABSENT in (difference.expected, difference.found) and difference.field in self._credentials
+            if is_missing and difference.field in self.run.cluster.deleted_credentials:
+                difference.circumstance = Circumstance.CREDENTIAL_LOST
+            raise
+
+
+def _name_of(credential: codec.Values) -> str:
+    return f"the credential of mechanism {credential['Mechanism']}"

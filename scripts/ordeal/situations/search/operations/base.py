@@ -24,6 +24,7 @@ class Clients:
     OPERATIONS: ClassVar[Mapping[str, float]]  # with their weights
     CHECKS: ClassVar[Sequence[str]]  # the operations that show most of the state, and change little
     DISTURBANCES: ClassVar[Sequence[str]]  # besides restarts
+    IS_SPECIFIED = True  # the protocol leaves an implementation no choice in the responses
 
     def __init__(self, run: Run, first_timestamp: int):
         self.run, self.first_timestamp = run, first_timestamp

@@ -157,6 +157,7 @@ class ConsumerGroupClients(GroupClients[ConsumerMember]):
         "join": 4, "heartbeat": 5, "revoke": 5, "leave": 1.5, "replace": 1.5, "heartbeat_in_old_epoch": 1, "take_instance": 0.5,
         **OF_OFFSETS,
     }  # fmt: skip
+    IS_SPECIFIED = False  # any balanced assignment is valid
 
     def __init__(self, run: Run, first_timestamp: int):
         super().__init__(run, first_timestamp)
