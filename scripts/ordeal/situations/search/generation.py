@@ -28,8 +28,8 @@ class Generation:
 
     def allow(self, seconds: float, is_abandoned: Callable[[], bool] = bool) -> None:
         """Afterwards, every run is cancelled."""
-        deadline = time.monotonic() + self.cluster.pace.extend(seconds * self.cluster.time_scale)
-        self._is_over = lambda: time.monotonic() > deadline or is_abandoned() or self.cluster.closed.is_set()
+        deadline = self.cluster.pace.now() + seconds * self.cluster.time_scale
+        self._is_over = lambda: self.cluster.pace.now() > deadline or is_abandoned() or self.cluster.closed.is_set()
 
     def is_over(self) -> bool:
         return self._is_over()

@@ -136,8 +136,7 @@ class ClassicGroupClients(GroupClients[ClassicMember]):
     def _assignment(self) -> dict[str, list[int]]:
         """Each member sends it, because the choice of the leader is the broker's."""
         shift = max(member.epoch for member in self.members)
-        owners = itertools.islice(itertools.cycle(self.members), shift, None)
-        by_partition = list(zip(sorted(PARTITIONS), owners))
+        by_partition = [(number, self.members[(number + shift) % len(self.members)]) for number in sorted(PARTITIONS)]
         return {member.id: [number for number, owner in by_partition if owner is member] for member in self.members}
 
     def _generation(self) -> View:
