@@ -133,6 +133,7 @@ def test_a_missing_leader_is_an_error_of_the_partitions_and_not_of_their_topic(b
 def test_an_unstable_offset_is_an_error_of_the_partition_and_needs_require_stable(broker, version):
     broker.coordinator("g")
     group = {"GroupId": "g", "Topics": [{"Name": "a", "PartitionIndexes": [0]}]}
+    until(lambda: not first_error(call(broker, "OffsetFetch", 7, group)), WAIT_S, "the coordinator has loaded the group")
     with broker.fail("OffsetFetch", "UNSTABLE_OFFSET_COMMIT"):
         plain, stable = (call(broker, "OffsetFetch", version, group | {"Groups": [group], "RequireStable": one}) for one in (False, True))
     [refused] = stable.get("Groups", [stable])

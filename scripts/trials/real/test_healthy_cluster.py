@@ -157,6 +157,7 @@ def test_the_last_episode_does_not_wait_for_an_earlier_one_but_the_end_does(buil
 def test_writes_that_take_longer_than_their_first_timeout_are_no_stall(built, tmp_path):
     with healthy() as (broker, cluster):
         walk = Walk(episode.Episode(cluster, "walk", 1), Journal(tmp_path, {}))
+        walk.write_to_each()  # an attempt counts even if the new partitions have no leader yet
         with broker.fail("Produce", error="REQUEST_TIMED_OUT", times=3) as slow, broker.expect("Produce") as served:
             assert walk.write_to_each() == set(walk.subjects)
         assert [request["TimeoutMs"] for request in (*slow.requests, *served.requests)][:4] == [500, 1000, 2000, 4000]

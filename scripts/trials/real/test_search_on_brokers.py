@@ -129,6 +129,7 @@ def test_a_difference_from_the_reference_is_recorded_with_its_shortest_case(buil
     assert sum("(Produce v" in step for step in difference["steps"]) == 2
 
 
+@pytest.mark.long
 def test_a_trial_names_the_cause_of_a_lost_state(tmp_path):
     (tmp_path / "p.yaml").write_text("situations: [generated-classic-group]\nrounds: [idle]\nworkload: {name: log, rate: 20}")
     done = ordeal(
