@@ -67,7 +67,9 @@ def test_stalls_reach_every_kind_of_point_and_leave_a_correct_program_correct(st
         assert "stalled at Racer.update(Racer.java:" in stalls.begin(fault(by="2ms", one_in=2))
         until(lambda: kinds <= operations(run_directory), WAIT_S, "every kind of point has stalled")
         assert child.communicate("", WAIT_S)[0] == "complete\n"  # the threads are interrupted while the fault is active
-    assert {stall.thread for stall in records.stalls_of(run_directory)} <= {'first "racer"', "second racer"}
+    last_read = "the synchronized Racer$Counter.get"  # the only point of the main thread
+    racing = {stall.thread for stall in records.stalls_of(run_directory) if stall.thread != "main" or not stall.point.endswith(last_read)}
+    assert racing <= {'first "racer"', "second racer"}
 
 
 def test_stalls_expose_a_race_and_end_with_the_heal(stalls, run_directory):
