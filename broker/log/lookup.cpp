@@ -10,19 +10,27 @@
 namespace ordeal::log {
 namespace {
 
-// The first record of `batch` with timestamp >= wanted and offset >= from.
-Result<std::optional<TimestampOffset>> find_record(const wire::BatchView& batch, WallMs wanted, Offset from) {
+// Passes the records of `batch` with offset >= from to `visit`, until that returns true.
+template <typename Visit>
+Status visit_records(const wire::BatchView& batch, Offset from, Visit visit) {
   auto reader = wire::RecordReader::open(batch);
   if (!reader) return fail(reader.error());
   wire::Record record;
   while (true) {
     const auto more = reader->next(record);
     if (!more) return fail(more.error());
-    if (!*more) return std::nullopt;
-    if (record.timestamp >= wanted && record.offset >= from) {
-      return TimestampOffset{record.offset, record.timestamp, batch.partition_leader_epoch()};
-    }
+    if (!*more || (record.offset >= from && visit(record))) return {};
   }
+}
+
+// The first record of `batch` with timestamp >= wanted and offset >= from.
+Result<std::optional<TimestampOffset>> find_record(const wire::BatchView& batch, WallMs wanted, Offset from) {
+  std::optional<TimestampOffset> found;
+  ORDEAL_TRY(visit_records(batch, from, [&](const wire::Record& record) {
+    if (record.timestamp >= wanted) found = {record.offset, record.timestamp, batch.partition_leader_epoch()};
+    return found.has_value();
+  }));
+  return found;
 }
 
 // The largest timestamp of the records of `batch` with offset >= from.
@@ -31,15 +39,11 @@ Result<WallMs> largest_time_in(const wire::BatchView& batch, Offset from) {
   WallMs largest = kNoTimestamp;
   if (batch.last_offset() < from) return largest;
   if (!batch.crc_ok()) return fail(Errc::corrupt, "a batch fails its checksum");
-  auto reader = wire::RecordReader::open(batch);
-  if (!reader) return fail(reader.error());
-  wire::Record record;
-  while (true) {
-    const auto more = reader->next(record);
-    if (!more) return fail(more.error());
-    if (!*more) return largest;
-    if (record.offset >= from) largest = std::max(largest, record.timestamp);
-  }
+  ORDEAL_TRY(visit_records(batch, from, [&](const wire::Record& record) {
+    largest = std::max(largest, record.timestamp);
+    return false;
+  }));
+  return largest;
 }
 
 }  // namespace

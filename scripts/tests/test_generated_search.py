@@ -1,8 +1,11 @@
 """The parts of the search that need no broker: choices, request versions, codecs, the names of rules, and their place in a verdict."""
 
+import contextlib
 import itertools
 import json
 import random
+import threading
+from collections import Counter
 from types import SimpleNamespace
 
 import pytest
@@ -13,10 +16,19 @@ from ordeal.errors import OrdealError
 from ordeal.kafka import batches, codec, compression, schema, versions
 from ordeal.kafka.differences import ABSENT
 from ordeal.kafka.primitives import Malformed
+from ordeal.pace import Pace
 from ordeal.situations import catalog, choices
+from ordeal.situations.clients.producers import Producer
+from ordeal.situations.cluster import Partition
+from ordeal.situations.episode import Coordinator
 from ordeal.situations.journal import FILE, Journal, read_events
+from ordeal.situations.outcomes import Violation
 from ordeal.situations.search import rules
-from ordeal.situations.search.operations.logs import MAX_TIMESTAMP, TrackedLog
+from ordeal.situations.search.cases import SUBJECTS
+from ordeal.situations.search.operations.administration import is_lost_credential
+from ordeal.situations.search.operations.logs import DELETION, RETENTION
+from ordeal.situations.search.operations.sessions import SessionClients
+from ordeal.situations.search.operations.tracked_log import MAX_TIMESTAMP, TrackedLog
 from ordeal.situations.search.run import Difference, Run
 from ordeal.trial import situation_verdict
 
@@ -70,6 +82,12 @@ def test_a_request_is_sent_only_in_versions_that_keep_its_meaning(api, fields, t
         ("read", "Fetch", "key a", "a=v", ABSENT, "lost-latest-value"),
         ("read", "Fetch", "key a", ABSENT, "a=v", "resurrected-key"),
         ("fetch_offsets", "OffsetFetch", "Topics[t].Partitions[0].CommittedOffset", 5, -1, "committed-offset-regression"),
+        ("poll", "Fetch", "partition 1[0].record 2", "k=v", ABSENT, "lost-write"),
+        ("poll", "Fetch", "partition 1[0].LastStableOffset", 3, 1, "hanging-transaction"),
+        ("poll", "Fetch", "partition 1[0].LastStableOffset", 3, ABSENT, "changed-response"),
+        ("reconcile", "ConsumerGroupHeartbeat", "the number of owners of partition 1 of the topic a", 1, 0, "wrong-assignment"),
+        ("fetch_offsets", "OffsetFetch", "the offset of partition 0 of the topic a", ABSENT, 7, "wrong-committed-offset"),
+        ("describe_entities", "DescribeClientQuotas", "producer_byte_rate of user", 1.0, ABSENT, "wrong-metadata"),
     ],
 )
 def test_a_difference_names_the_rule_that_it_breaks(verb, api, field, expected, found, rule):
@@ -82,6 +100,7 @@ def test_a_difference_names_the_rule_that_it_breaks(verb, api, field, expected, 
         ([50, 40], MAX_TIMESTAMP, (50, 40), True),
         ([50, 60], MAX_TIMESTAMP, (50, 60), False),
         ([50, 60], MAX_TIMESTAMP, (50, -1), False),
+        ([50, 40], MAX_TIMESTAMP, (50, "now"), False),
         ([50, 60], 50, (-1, 60), True),
         ([50, 60], 51, (-1, 60), False),
         ([50, 60], 50, (50, 60), False),
@@ -91,15 +110,73 @@ def test_a_deleted_record_explains_only_the_lookups_that_it_can_change(timestamp
     assert TrackedLog.counts_deleted(SimpleNamespace(timestamps=timestamps, deleted=1), sought, results) == is_explained
 
 
+@pytest.mark.parametrize(
+    ("expected", "found", "deleted", "is_explained"),
+    [(4096, ABSENT, "a", True), (4096, ABSENT, "b", False), (4096, 8192, "a", False), (ABSENT, 4096, "a", False)],
+)
+def test_a_deletion_explains_only_a_missing_credential_of_its_mechanism(expected, found, deleted, is_explained):
+    difference = Difference("DescribeUserScramCredentials", "describe", "a", expected, found)
+    assert is_lost_credential(difference, Counter({f"deletion of {deleted}": 1})) == is_explained
+
+
+@pytest.mark.parametrize("clients", [clients for clients, _ in SUBJECTS.values()])
+def test_each_verb_that_a_case_can_have_is_an_operation(clients):
+    preparations = ["consume"] if {DELETION, RETENTION} & {*clients.DISTURBANCES} else []
+    assert {*clients.CHECKS, *preparations} <= clients.OPERATIONS.keys()
+    assert all(callable(getattr(clients, verb)) for verb in clients.OPERATIONS)
+
+
+def offline_run():
+    cluster = SimpleNamespace(time_scale=1, brokers={}, pace=Pace(), closed=threading.Event(), failures_begun=0, failures_ended=0)
+    return Run(cluster, "run", 1, {}, None)
+
+
+def test_a_mismatch_counts_while_a_broker_is_absent():
+    run = offline_run()
+    run.cluster.failures_begun, run.mismatch_timeout_s = 1, 0.01
+    with pytest.raises(Difference) as raised:
+        run.compare("Fetch", "read", lambda: {"record 0": "b"}, predicted={"record 0": "a"})
+    assert (raised.value.expected, raised.value.found) == ("a", "b")
+
+
+def test_a_producer_id_may_return_only_to_its_transactional_id():
+    response = SimpleNamespace(ok=lambda: {"ProducerId": 7, "ProducerEpoch": 0})
+    episode = SimpleNamespace(call=lambda *_: response, cluster=SimpleNamespace(producer_ids={}), shape={})
+    Producer(episode, Coordinator("a", 1))
+    Producer(episode, Coordinator("a", 1))
+    for other in (Coordinator("b", 1), None):
+        with pytest.raises(Violation, match="the producer id 7 to two producers"):
+            Producer(episode, other)
+
+
+@pytest.mark.parametrize(("backlog", "starves"), [(2, False), (3, True)])
+def test_a_partition_of_a_fetch_session_waits_for_at_most_one_response_per_partition(backlog, starves):
+    clients, run = SessionClients.__new__(SessionClients), offline_run()
+    logs = [TrackedLog(run, Partition("t", number)) for number in range(2)]
+    clients._positions, clients._latest = dict.fromkeys(logs, 0), {}
+
+    def fetch(positions, _):
+        """It serves the first partition until that has no records left."""
+        ends = dict(zip(logs, (backlog, 1)))
+        served = next((log for log in logs if positions[log] < ends[log]), None)
+        records = {served: batches.read(batches.write({"BaseOffset": positions.get(served, 0), "Records": [{"Key": "k"}]}))}
+        return {log.at.number: {"Records": records.get(log), "AbortedTransactions": None, "LastStableOffset": ends[log]} for log in logs}
+
+    with pytest.raises(Violation, match="t/1 has records") if starves else contextlib.nullcontext():
+        clients._drain(SimpleNamespace(is_incremental=True, fetch=fetch), logs, 1, received := {log: {} for log in logs})
+    assert bool(received[logs[1]]) != starves
+
+
 def test_a_view_ignores_the_order_of_a_list_and_the_code_by_which_a_version_fences():
     def view(api, **response):
-        return Run(SimpleNamespace(time_scale=1, brokers={}), "run", 1, {}, None)._view_of(api, response, int)
+        return offline_run()._view_of(api, response, int)
 
     def fenced(code):
         topics = [{"Name": "run", "ResultsByPartition": [{"PartitionIndex": 0, "PartitionErrorCode": code}]}]
         return view("AddPartitionsToTxn", ResultsByTopicV3AndBelow=topics)
 
     assert fenced(47) == fenced(90) != fenced(0)
+    assert view("InitProducerId", ProducerId=0) == view("InitProducerId", ProducerId=7) != view("InitProducerId", ProducerId=-1)
     entity = [{"EntityType": "user"}, {"EntityType": "client-id"}]
     assert view("DescribeClientQuotas", Entries=[{"Entity": entity}]) == view("DescribeClientQuotas", Entries=[{"Entity": entity[::-1]}])
 

@@ -31,7 +31,7 @@ FIRST_WITH_TOPIC_IDS = {"Produce": 13, "Fetch": 13, "OffsetCommit": 10, "OffsetF
 FIRST_BATCHED = {"OffsetFetch": 8, "LeaveGroup": 3}  # these take a list of groups or members
 FIRST_WITH_ZSTD = {"Produce": 7, "Fetch": 10}
 FIRST_TRANSACTIONAL_PRODUCE_OF_VERSION_2 = 12
-TOPIC_LISTS = ("Topics", "TopicData")
+TOPIC_LISTS = ("Topics", "TopicData", "ForgottenTopicsData")
 NOT_SHOWN = ("TimeoutMs", "timeoutMs")
 CHARACTERS_SHOWN, ELEMENTS_SHOWN = 80, 4  # of a value, and of a list
 

@@ -69,7 +69,7 @@ class Cluster:
         self.effects: Counter[str] = Counter()  # by what was attempted and no nemesis verifies: how often it took effect
         self.has_tiered_storage = False
         self.tiered_topics: set[str] = set()
-        self.deleted_credentials: set[str] = set()  # the kinds of which any user's was deleted
+        self.producer_ids: dict[int, object] = {}  # with their owners
         self.transactions = 0  # that the episodes have ended
         self.calm_since: float | None = None  # by the clock `pace`: when the cluster had recovered from the last fault of the trial
         self.faults_over = threading.Event()
@@ -187,8 +187,15 @@ class Cluster:
         for connection in idle:
             connection.close()
 
+    def present(self) -> list[int]:
+        return [node for node in self.nodes if node not in self.absent]
+
     def any_node(self) -> int:
-        return random.choice([node for node in self.nodes if node not in self.absent] or self.nodes)
+        return random.choice(self.present() or self.nodes)
+
+    def live_brokers(self, node: int) -> set[int]:
+        """Returns the brokers that one broker lists, or none if it does not respond."""
+        return {row["NodeId"] for row in self.call(node, "Metadata", {"Topics": []}).get("Brokers", ())}
 
     def controller(self) -> int:
         """With ZooKeeper, only the controller takes administrative requests. Other brokers forward them, and name any node."""
@@ -211,8 +218,8 @@ class Cluster:
     def forget_topic(self, topic: str) -> None:
         """The topic was deleted, but an absent broker may still list it."""
         with self._lock:
-            self._deleted_ids |= {self.topic_ids.pop(topic)} - {"", NO_TOPIC_ID}
-            del self._topics[topic]
+            self._deleted_ids |= {self.topic_ids.pop(topic, "")} - {"", NO_TOPIC_ID}  # no broker may have listed it yet
+            self._topics.pop(topic, None)
 
     def metadata(self, node: int, topic: str) -> dict[int, Roles]:
         """Returns the roles in each partition according to one broker."""

@@ -27,6 +27,7 @@ from ordeal.situations.replication.comparison import Comparison
 from ordeal.situations.replication.inspection import Inspection
 from ordeal.situations.replication.walk import WRITERS, Walk
 from ordeal.situations.rounds import Rounds, TimeIsUp, order
+from ordeal.situations.search.schedule import GenerationSchedule
 from ordeal.situations.search.search import Search
 from ordeal.testbed.nemesis import Refused
 
@@ -35,6 +36,7 @@ SERVED_SHARE = 0.6  # of the time, at least, the workload's writes are acknowled
 CALM_START_S, CALM_START_MAX_S = 1, 4  # the walk learns how followers respond; beyond that, the first fault waits for the episodes
 CALM_SHARE = 2 / 3  # of the situations, whose first episode ends before the first fault; the others are slow, or wait for a fault
 REST_MAX_S = 5
+WALK_PAUSE_S = 0.3  # the walk leaves the CPUs to a generation of the search
 COMPARISON_S, STALLED_MAX = 1.5, 3  # a listed round waits no longer for its comparison, and not for this many partitions
 
 
@@ -45,7 +47,7 @@ class Director:
         self._schedule, self._verbs, self._minimized_finding = schedule, composed.verbs_of(schedule), minimized_finding
         self.round = ""
         self.rounds_ended = 0
-        self._next_generation: float = 0  # of the search, as a number of rounds
+        self._generations = GenerationSchedule()
         self.is_minimized = self.has_rounds_left = False
         self.served_share, self.is_workload_ready = 1.0, False  # the trial updates them
         self._pursuits: list[Pursuit] = []
@@ -53,7 +55,7 @@ class Director:
         self._topics = (f"{wire.TOPIC}.{number}" for number in itertools.count(1))
         self._is_faulting = self._is_healed = self._keeps_topics = False
         self._threads: list[threading.Thread] = []
-        self._recovered, self._episodes_may_begin = threading.Event(), threading.Event()
+        self._recovered = threading.Event()
         self._error: Exception | None = None
 
     def start(
@@ -65,13 +67,10 @@ class Director:
         self._pursuits = [Pursuit(self._cluster, self._journal, self._seed, name) for name in situations if name in catalog.EPISODES]
         if self._pursuits:
             self._journal.record_offered(offered_on(self._cluster))
-        self._search = Search(self._cluster, self._journal, self._seed, situations, is_alone=not self._pursuits)
-        if not (searches_first and self._search.has_cases()):  # beside the first episodes, a generation takes three times as long
-            self._episodes_may_begin.set()
+        search = Search(self._cluster, self._journal, self._seed, situations, is_alone=not self._pursuits)
         if not self._cluster.guest_prefix:
             self.has_rounds_left, composed_rounds = True, ComposedRounds(injector, self._cluster, self._seed, servers)
-            self._generation_interval = min(len(self._schedule) or math.inf, len(composed_rounds.available))
-            self._next_generation = 0 if searches_first else self._generation_interval
+            self._generations.start(search, min(len(self._schedule) or math.inf, len(composed_rounds.available)), searches_first)
             self._threads.append(self._thread(self._inject, composed_rounds, rounds))
         self._threads += [self._thread(self._pursue, pursuit) for pursuit in self._pursuits]
 
@@ -99,7 +98,7 @@ class Director:
         self._cluster.faults_over.set()
         self._cluster.close()
         self._recovered.set()
-        self._episodes_may_begin.set()
+        self._generations.close()
 
     def check(self) -> None:
         """Raises an error that has ended a thread."""
@@ -121,7 +120,7 @@ class Director:
         return thread
 
     def _pursue(self, pursuit: Pursuit) -> None:
-        self._episodes_may_begin.wait()
+        self._generations.await_first()
         during_faults = self._thread(pursuit.run_during_faults, self._await_new_feature)
         self._recovered.wait()
         pursuit.run_after_faults(during_faults.join)
@@ -146,7 +145,7 @@ class Director:
                 for text in itertools.cycle(self._schedule):
                     self._run_listed(rounds, text)
         self.has_rounds_left = False
-        self._episodes_may_begin.set()
+        self._generations.close()
 
     def _run_listed(self, rounds: ComposedRounds, text: str) -> Counter[str]:
         """Returns the findings of one round. It has a new topic, so it does the same in any schedule, and hides nothing from the next."""
@@ -190,12 +189,11 @@ class Director:
         except NotReached as reason:
             self._journal.record_missed(COMPARED, str(reason))
             raise TimeIsUp from reason
-        began = time.monotonic()
         try:
             with self._walking(walk), contextlib.ExitStack() as healing:
                 healing.callback(rounds.injector.await_heals)
                 self._run_search(rounds)
-                rounds.wait(calm_s - (time.monotonic() - began))
+                rounds.wait(calm_s)
                 for name in names:
                     self._run_search(rounds)
                     self._run_round(rounds, name)
@@ -204,20 +202,17 @@ class Director:
         return walk
 
     def _run_search(self, rounds: Rounds) -> None:
-        """A generation runs after each pass through the rounds, and usually before the first."""
-        if not self._search.has_cases() or self.rounds_ended < self._next_generation:
+        if not self._generations.is_due(self.rounds_ended):
             return
 
         def stopped(verb: str, nodes: Sequence[int]) -> contextlib.AbstractContextManager[None]:
             rounds.wait_until(lambda: self.is_workload_ready or self._cluster.faults_over.is_set(), math.inf)
             return rounds.stopped(verb, nodes)
 
-        self._next_generation = self.rounds_ended + self._generation_interval
         self.round = "of the search"
         rounds.injector.await_heals()
         with rounds.overtime():
-            self._search.run_generation(stopped)
-        self._episodes_may_begin.set()
+            self._generations.run(self.rounds_ended, stopped)
         with contextlib.suppress(NotReached):  # the next round reports a cluster that does not respond
             rounds.recover(STALLED_MAX if self._schedule else 0)
 
@@ -234,7 +229,7 @@ class Director:
             delay_s = 0.0
             while not (ended.wait(self._cluster.pace.extend(delay_s)) or self._cluster.faults_over.is_set()):
                 with contextlib.suppress(NotReached):  # the walk's checks allow for requests with an unknown outcome
-                    delay_s = step()
+                    delay_s = WALK_PAUSE_S if self._generations.is_running else step()
 
         loops: list[Callable[[], float]] = [walk.elect, *Inspection(walk).loops()]
         for node in self._cluster.nodes:

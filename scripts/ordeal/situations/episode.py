@@ -42,6 +42,7 @@ TIERED = {"remote.storage.enable": "true", "local.retention.ms": 300, "local.ret
 EARLIEST_LOCAL, EARLIEST, LATEST = -4, -2, -1  # as timestamps of ListOffsets
 OFFLOAD_WAIT_S = 4
 TOPIC, GROUP = 2, 32  # as the types of configured resources
+SET, DELETE, APPEND, SUBTRACT = range(4)  # the operations of IncrementalAlterConfigs
 
 
 class Coordinator(NamedTuple):
@@ -103,7 +104,7 @@ class Episode:
         self.before_request: Callable[[Destination], None] = lambda _: None
         self.is_cancelled: Callable[[], bool] = bool
         self.reusable_topic = ""  # one that an earlier episode of the situation has left without open transactions
-        self.topics_created = 0
+        self.created_topics: list[str] = []
         self.is_known_defect: Callable[[Violation], bool] = lambda _: False
         self._coordinators: dict[Coordinator, int] = {}
         self._informants: dict[Coordinator, int] = {}  # the latest coordinators, which cannot name an earlier one
@@ -190,7 +191,7 @@ class Episode:
         self.before_request(to)
         count = timeouts = 0
         errors: set[int] = set()
-        chosen = self._version_for(api, request) if version is None else version
+        chosen = self.version_for(api, request) if version is None else version
 
         def attempt() -> Reply | None:
             nonlocal count, timeouts
@@ -221,7 +222,7 @@ class Episode:
 
         return self.until(attempt, Violation("stalled", f"a request kept failing although the cluster was healthy: {what}"))
 
-    def _version_for(self, api: str, request: codec.Values) -> int:
+    def version_for(self, api: str, request: codec.Values) -> int:
         """An episode keeps to one version of each API, as a client does, unless a request needs a later one."""
         self.cluster.need(api)
         wanted = choices.value_of(self.shape, choices.VERSIONS)
@@ -263,26 +264,27 @@ class Episode:
             self.reusable_topic = self.name if settings is None else ""
         return [Partition(self.reusable_topic or self.name, number) for number in range(partitions)]
 
-    def create_topic(self, assignments: Sequence[Sequence[int]], settings: Mapping[str, object]) -> None:
+    def create_topic(self, assignments: Sequence[Sequence[int]], settings: Mapping[str, object], name: str = "") -> None:
+        name = name or self.name
         if self.cluster.has_tiered_storage and "cleanup.policy" not in settings:
             settings = TIERED | dict(settings)
-            self.cluster.tiered_topics.add(self.name)
+            self.cluster.tiered_topics.add(name)
         configs = (
             TOPIC_SETTINGS | choices.topic_settings(self.shape) | {"min.insync.replicas": min(2, len(assignments[0]))} | dict(settings)
         )
         topic = {
-            "Name": self.name,
+            "Name": name,
             "NumPartitions": -1,
             "ReplicationFactor": -1,
             "Assignments": [{"PartitionIndex": number, "BrokerIds": list(nodes)} for number, nodes in enumerate(assignments)],
-            "Configs": [{"Name": name, "Value": str(value)} for name, value in configs.items()],
+            "Configs": [{"Name": key, "Value": str(value)} for key, value in configs.items()],
         }
-        what = " ".join(["create", self.name, *(f"{name}={value}" for name, value in settings.items())])
+        what = " ".join(["create", name, *(f"{key}={value}" for key, value in settings.items())])
         reply = self.call(None, "CreateTopics", {"Topics": [topic], "timeoutMs": 2000 * self.cluster.time_scale}, what)
         if reply.error != Error.TOPIC_ALREADY_EXISTS:
             reply.ok()
-        self.topics_created += 1
-        self.until(lambda: self.cluster.partitions(self.name), Violation("stalled", f"{self.name} was created, but no broker lists it"))
+        self.created_topics.append(name)
+        self.until(lambda: self.cluster.partitions(name), Violation("stalled", f"{name} was created, but no broker lists it"))
 
     def configure_group(self, settings: Mapping[str, object]) -> Reply:
         return self._configure(GROUP, self.name, settings)
@@ -291,7 +293,8 @@ class Episode:
         self._configure(TOPIC, at.topic, settings).ok()
 
     def _configure(self, resource_type: int, name: str, settings: Mapping[str, object]) -> Reply:
-        configs = [{"Name": key, "Value": str(value)} for key, value in settings.items()]
+        """None restores the default."""
+        configs = [{"Name": key, **({"ConfigOperation": DELETE} if to is None else {"Value": str(to)})} for key, to in settings.items()]
         resource = {"ResourceType": resource_type, "ResourceName": name, "Configs": configs}
         return self.call(None, "IncrementalAlterConfigs", {"Resources": [resource]}, f"set {', '.join(settings)}")
 

@@ -9,7 +9,8 @@ from typing import Any
 from ordeal.testbed.nemesis import Nemesis, Pending
 
 Fault = dict[str, Any]
-BASIC = ("net.partition", "net.simplex", "proc.kill", "proc.pause", "proc.restart")
+PARTITION = "net.partition"
+BASIC = (PARTITION, "net.simplex", "proc.kill", "proc.pause", "proc.restart")
 OF_PACKETS = ("net.delay", "net.loss")
 MESSAGE, POWER_CUT, AMNESIA = "net.message", "node.power_cut", "node.amnesia"
 ALL = tuple(sorted((*BASIC, *OF_PACKETS, MESSAGE, POWER_CUT, AMNESIA)))
@@ -29,7 +30,7 @@ def of_links(verb: str, senders: Iterable[int], receivers: Iterable[int], **para
 
 
 def partition(these: Iterable[int], those: Iterable[int], *listeners: str) -> Fault:
-    return of_links("net.partition", these, those, shape="link", listeners=listeners)
+    return of_links(PARTITION, these, those, shape="link", listeners=listeners)
 
 
 def messages(api: str, senders: Iterable[int], receivers: Iterable[int], action: str, **params: object) -> Fault:

@@ -145,7 +145,7 @@ class Pursuit:
         work = functools.partial(catalog.EPISODES[self._situation], episode)
         ended, is_new_finding = attempt(self._journal, self._situation, episode, work, functools.partial(self._diagnose, episode, form))
         with self._lock:
-            self._topic, self._topics = "" if ended else episode.reusable_topic, self._topics + episode.topics_created
+            self._topic, self._topics = "" if ended else episode.reusable_topic, self._topics + len(episode.created_topics)
         if not self.has_run:
             self._requests, self.has_run = episode.requests, True
         return ended, is_new_finding

@@ -8,7 +8,7 @@ from collections.abc import Callable, Collection, Iterator, Sequence
 
 from ordeal.config import catalog, plans
 from ordeal.situations.cluster import Cluster
-from ordeal.situations.faults import MESSAGE, POWER_CUT, Fault, Injector, hosts, messages, of_links, of_processes, partition
+from ordeal.situations.faults import MESSAGE, PARTITION, POWER_CUT, Fault, Injector, hosts, messages, of_links, of_processes, partition
 from ordeal.situations.outcomes import NotReached
 from ordeal.situations.replication.walk import Walk
 
@@ -97,13 +97,11 @@ class Rounds:
             if len(nodes) > 2:
                 behind.enter_context(self._absent(node, self._isolation(node, "control", "replication")))
                 self.wait(0.4)
-            with self._cluster.failing(), self._faults(of_processes(next(self._outages), hosts(nodes))):
-                self._cluster.outages += 1
+            with self._outage(next(self._outages)):
                 behind.close()
                 if len(peers := self._peers(node)) > 1:
                     late = self._late("Fetch", peers, [node], 600, reply=True), self._late("Fetch", peers, peers, 600)
                     slowed.enter_context(self._faults(*late, lingering=True))
-            self._cluster.restarts.update(nodes)
             self.wait(2)
 
     def late_responses(self) -> None:
@@ -170,17 +168,24 @@ class Rounds:
 
     @contextlib.contextmanager
     def stopped(self, verb: str, nodes: Sequence[int]) -> Iterator[None]:
-        """Keeps one broker or all of them down or paused."""
-        fault = of_processes(verb, hosts(nodes))
-        if len(nodes) == 1:
-            with self._absent(nodes[0], fault):
+        """Keeps one broker or all of them down or paused. An isolated broker still leads when the block begins."""
+        if verb == PARTITION:
+            with self._cluster.failing(*nodes), self._faults(*(self._isolation(node, "control", "replication") for node in nodes)):
+                yield
+        elif len(nodes) > 1:
+            with self._outage(verb):
                 yield
         else:
-            with self._cluster.failing(), self._faults(fault):
-                self._cluster.outages += 1
+            with self._absent(nodes[0], of_processes(verb, hosts(nodes))):
                 yield
-        if verb != "proc.pause":
-            self._cluster.restarts.update(nodes)
+            self._cluster.restarts.update(nodes if verb != "proc.pause" else ())
+
+    @contextlib.contextmanager
+    def _outage(self, verb: str) -> Iterator[None]:
+        with self._cluster.failing(), self._faults(of_processes(verb, hosts(self._cluster.nodes))):
+            self._cluster.outages += 1
+            yield
+        self._cluster.restarts.update(self._cluster.nodes)
 
     @contextlib.contextmanager
     def overtime(self) -> Iterator[None]:

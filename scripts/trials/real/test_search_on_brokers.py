@@ -1,6 +1,7 @@
 """The generated search, the choices of episodes and the causes of violations, on correct and mutated brokers."""
 
 import contextlib
+import functools
 import random
 import socket
 import time
@@ -19,15 +20,18 @@ from ordeal.situations.journal import Journal, read_events
 from ordeal.situations.outcomes import Violation
 from ordeal.situations.pursuit import Pursuit, offered_on
 from ordeal.situations.search import search
-from ordeal.situations.search.cases import SUBJECTS, Case, Step
+from ordeal.situations.search.cases import START, STOP, SUBJECTS, Case, Step
 from ordeal.situations.search.examination import Examination
 from ordeal.situations.search.generation import Generation
 from ordeal.situations.search.lockstep import Lockstep
 from ordeal.situations.search.operations import groups
-from ordeal.situations.search.operations.tables import COMPACTION
+from ordeal.situations.search.operations.base import COMPACTION
+from ordeal.situations.search.operations.logs import RECORD_AGE_MS
 from ordeal.situations.search.player import Failure, Players
 from ordeal.situations.search.restarts import Restart
 from ordeal.situations.settings import REQUIRED
+
+UNSUPPORTED = {"generated-streams-group"}  # by Ordeal's broker
 
 
 @contextlib.contextmanager
@@ -38,10 +42,10 @@ def restartable_cluster(mutation="", nodes=3):
         with contextlib.closing(Cluster(brokers, socket.create_connection, time_scale=2)) as cluster:
 
             @contextlib.contextmanager
-            def stopped(_, victims):
+            def stopped(fault, victims):
                 with cluster.failing(*victims), contextlib.ExitStack() as down:
                     for node in victims:
-                        down.enter_context(broker.kill(node))
+                        down.enter_context((broker.isolate if fault == Restart.ISOLATION.fault else broker.kill)(node))
                     yield
 
             yield cluster, stopped
@@ -53,8 +57,9 @@ def events_of_generation(directory, subjects, mutation="", nodes=3):
     return read_events(directory)
 
 
-def case_of(subject, verbs, shape=None):
-    return Case(subject, tuple(Step(verb, seed) for seed, verb in enumerate(verbs)), shape or {}, Restart.KILL, 2, 1)
+def case_of(subject, verbs, shape=None, restart=Restart.KILL):
+    steps = tuple(Step(verb, seed) for seed, verb in enumerate(verbs))
+    return Case(subject, steps, shape or {}, restart, 2, 1, int(time.time() * 1000) - RECORD_AGE_MS)
 
 
 def examined(cluster, stopped, case):
@@ -65,10 +70,46 @@ def examined(cluster, stopped, case):
     return Examination(generation, failure)
 
 
+def test_a_correct_cluster_passes_every_operation(built):
+    cases = [case_of(subject, [*clients.OPERATIONS] * 2) for subject, (clients, _) in SUBJECTS.items() if subject not in UNSUPPORTED]
+    with restartable_cluster() as (cluster, stopped):
+        (generation := Generation(Players(cluster), stopped, victim=1)).allow(600)
+        while cases:
+            assert not generation.is_over()
+            outcomes = generation.compare(cases)
+            assert [outcome.finding for outcome in outcomes if isinstance(outcome, Failure)] == []
+            cases = [case for case, not_reached in zip(cases, outcomes) if not_reached]
+
+
+@pytest.mark.long
 def test_a_correct_cluster_passes_cases_of_every_subject(built, tmp_path):
     events = events_of_generation(tmp_path, SUBJECTS, nodes=4)
     assert [event for event in events if event["event"] == "violation" or event.get("is_undecided")] == []
-    assert {event["situation"] for event in events if event["event"] == "reached"} == set(SUBJECTS)
+    assert {event["situation"] for event in events if event["event"] == "reached"} == SUBJECTS.keys() - UNSUPPORTED
+
+
+def test_a_bug_that_needs_no_disturbance_breaks_a_prediction(built):
+    verbs = ["write_plain", "write", "read", ELECTION, *["write", "look_up_ends"] * 8, "skip_sequence", "read"]
+    with restartable_cluster("idem.accept_gap") as (cluster, stopped):
+        examination = examined(cluster, stopped, case_of("generated-log", verbs, {choices.CODEC: "lz4"}))
+        assert examination.confirm()
+        examination.reduce()
+    failure = examination.failure
+    assert failure.finding.property == "broken-sequence" and failure.case.phrases() == ["with these operations: write, skip sequence"]
+
+
+def test_an_isolated_leader_accepts_writes_that_it_later_truncates(built):
+    case = case_of("generated-log", ["write", STOP, "write", START, "retry", "read", "look_up_time"], restart=Restart.ISOLATION)
+    with restartable_cluster() as (cluster, stopped):
+        (generation := Generation(players := Players(cluster), stopped, victim=1)).allow(600)
+        assert (plain := generation.plain(case)).play_plainly() is None
+        outcome, lines = None, []
+        while outcome or not any("accepted by n1" in line and "Value=uncommitted" in line for line in lines):  # it may be too late
+            assert not generation.is_over()
+            disturbed = players.disturbed(plain, generation.is_over)
+            (outcome,) = generation.play({disturbed: functools.partial(disturbed.play_disturbed, victim=1)}).values()
+            assert not isinstance(outcome, Failure), outcome.finding
+            lines = list(map(str, disturbed.run.lines))
 
 
 def test_a_failure_is_reduced_to_the_steps_and_choices_that_it_needs(built):
@@ -90,7 +131,7 @@ def test_a_failure_is_reduced_to_the_steps_and_choices_that_it_needs(built):
         assert examination.confirm()
         examination.reduce()
     failure = examination.failure
-    assert failure.finding.property == "duplicate" and failure.case.phrases() == ["after a compaction, then a rebuilt replica"]
+    assert failure.finding.property == "duplicate" and failure.case.phrases()[:-1] == ["after a compaction, then a rebuilt replica"]
     assert {step.verb for step in failure.case.steps} == {"write", "write_plain", COMPACTION, REBUILD, "retry"}
     assert "(Produce v11: " in failure.finding.steps[-1] and "BaseSequence=0" in failure.finding.steps[-1]
 

@@ -25,6 +25,9 @@ class Producer:
             coordinator, "InitProducerId", request, f"initialize {coordinator.key if coordinator else 'a producer'}"
         ).ok()
         self.id, self.epoch = response["ProducerId"], response["ProducerEpoch"]
+        owner = coordinator or object()
+        is_unique = episode.cluster.producer_ids.setdefault(self.id, owner) == owner
+        require(is_unique, "reissued-producer-id", f"InitProducerId has returned the producer id {self.id} to two producers")
         if not coordinator:
             self.epoch += int(choices.value_of(episode.shape, choices.PRODUCER_EPOCH))
         self.sequences: Counter[Partition] = Counter()
@@ -36,8 +39,14 @@ class Producer:
         self.sequences[log.at] = (self.sequences[log.at] + len(made["Records"])) % SEQUENCES
         return made
 
-    def send(self, log: Log, batch: Batch) -> Reply:
-        return log.produce(batch)
+    def copy(self) -> Self:
+        found = copy.copy(self)
+        found.sequences = self.sequences.copy()
+        return found
+
+    def send(self, log: Log, batch: Batch, **options: int) -> Reply:
+        """The options are those of Log.produce()."""
+        return log.produce(batch, None, None, **options)
 
     def write(self, log: Log, batch: Batch | None = None) -> Batch:
         """Sends a batch that is next in sequence."""
@@ -63,8 +72,8 @@ class Transactional(Producer):
 
     def zombie(self) -> Self:
         """Returns a producer whose requests are those that this one would send now, however late they arrive."""
-        found = copy.copy(self)
-        found.sequences, found._attempts = self.sequences.copy(), ZOMBIE_ATTEMPTS
+        found = self.copy()
+        found._attempts = ZOMBIE_ATTEMPTS
         return found
 
     def _call(self, api: str, what: str, fields: Mapping[str, object], to: Coordinator | None = None, prefix: str = "") -> Reply:
@@ -83,9 +92,9 @@ class Transactional(Producer):
             self._added |= {log.at}
         return None
 
-    def send(self, log: Log, batch: Batch) -> Reply:
-        transactional = batch | {"Transactional": True}
-        return self.add(log) or log.produce(transactional, self.coordinator.key, self._versions.get("Produce"), self._attempts)
+    def send(self, log: Log, batch: Batch, **options: int) -> Reply:
+        transactional, options = batch | {"Transactional": True}, {"attempts": self._attempts} | options
+        return self.add(log) or log.produce(transactional, self.coordinator.key, self._versions.get("Produce"), **options)
 
     def reinitialize(self) -> Reply:
         """Gets a new epoch without becoming another instance (KIP-360)."""

@@ -29,7 +29,7 @@ def _recreate(episode: Episode, node: int) -> tuple[Log, list[str]]:
     def is_deleted() -> bool:
         if deletion.done():
             deletion.result().ok()
-        return {cluster.lists(one, name) for one in cluster.nodes if one not in cluster.absent} == {False}
+        return {cluster.lists(one, name) for one in cluster.present()} == {False}
 
     episode.until(is_deleted, Overdue("the topic was not deleted"))
     replicas = cluster.roles(at := Partition(name, 0), refresh=False).replicas

@@ -2,6 +2,7 @@
 
 import itertools
 import random
+import time
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
@@ -10,11 +11,14 @@ from ordeal.situations.choices import DISTURBANCE, Choices, Offered
 from ordeal.situations.cluster import Cluster
 from ordeal.situations.disturbances import ELECTION, RESTART
 from ordeal.situations.search.operations.administration import AdminClients
-from ordeal.situations.search.operations.base import RELOAD, Clients
+from ordeal.situations.search.operations.base import COMPACTION, RELOAD, Clients
 from ordeal.situations.search.operations.groups import ClassicGroupClients, ConsumerGroupClients
-from ordeal.situations.search.operations.logs import DELETION, LogClients
+from ordeal.situations.search.operations.logs import DELETION, RECORD_AGE_MS, RETENTION, LogClients
+from ordeal.situations.search.operations.sessions import SessionClients
 from ordeal.situations.search.operations.shares import ShareClients
-from ordeal.situations.search.operations.tables import COMPACTION, TableClients
+from ordeal.situations.search.operations.subscriptions import ConsumerSubscriptions, ShareSubscriptions, StreamsSubscriptions
+from ordeal.situations.search.operations.tables import TableClients
+from ordeal.situations.search.operations.topics import TopicClients
 from ordeal.situations.search.operations.transactions import TransactionClients
 from ordeal.situations.search.restarts import Restart
 
@@ -22,17 +26,22 @@ SUBJECTS: dict[str, tuple[type[Clients], str]] = {
     "generated-log": (LogClients, "Producers write, retry and change their epoch, and readers look up, read and delete records."),
     "generated-table": (TableClients, "Producers write values and tombstones to a compacted partition, also in transactions."),
     "generated-transactions": (TransactionClients, "Transactions write records and offsets, and their producers retry and are fenced."),
+    "generated-fetch-session": (SessionClients, "A consumer polls, seeks and pauses several partitions in incremental fetch sessions."),
     "generated-classic-group": (ClassicGroupClients, "Dynamic and static members join, leave, are replaced and commit offsets."),
     "generated-consumer-group": (ConsumerGroupClients, "The same happens with the consumer protocol, while partitions are revoked."),
-    "generated-share-group": (ShareClients, "A share consumer accepts, releases and rejects records."),
+    "generated-subscriptions": (ConsumerSubscriptions, "Consumers change their subscriptions, and topics appear, grow and vanish."),
+    "generated-share-subscriptions": (ShareSubscriptions, "The same happens in a share group, which must deliver each record once."),
+    "generated-streams-group": (StreamsSubscriptions, "The same happens to the source topics of a streams group with standby tasks."),
+    "generated-share-group": (ShareClients, "A share consumer accepts, releases and rejects records, also those of transactions."),
+    "generated-topics": (TopicClients, "Topics are created, configured, grown, written, deleted and described by each broker."),
     "generated-admin": (AdminClients, "Settings, partitions, quotas, credentials and ACLs are changed and described."),
 }
 ABSENCE = "a broker's absence"  # it begins with STOP
 STOP, START = "stop", "start"
-SECOND_IS_RESTART = 0.5  # a restart loses all state in memory, so it finds most
-OPERATIONS = (4, 10)  # before each disturbance
-WHILE_ABSENT = (1, 4)
-KEPT_SHARE = 0.8  # of the kinds of operations in one case, so that none always masks another
+OPERATIONS = (3, 8)  # before each disturbance
+AT_ENDS, WHILE_ABSENT = (1, 3), (3, 7)
+TAIL_PARTS, TAIL_OPERATIONS = 2, 16  # each part has other kinds of operations
+KEPT_SHARES = (0.5, 0.85)  # of the kinds of operations in one case, so that none always masks another
 
 
 class Step(NamedTuple):
@@ -47,6 +56,8 @@ class Case(NamedTuple):
     restart: Restart  # if it has one
     transaction_version: int
     seed: int
+    first_timestamp: int
+    tail: tuple[Step, ...] = ()  # operations that only the plain run has; they cost little, and are checked by their predictions
 
     @property
     def clients(self) -> type[Clients]:
@@ -56,18 +67,20 @@ class Case(NamedTuple):
         return step.verb not in self.clients.OPERATIONS
 
     def undisturbed(self) -> "Case":
-        return self._replace(steps=tuple(step for step in self.steps if not self.is_disturbance(step)), shape={})
+        return self._replace(steps=tuple(step for step in self.steps if not self.is_disturbance(step)), shape={}, tail=())
 
     def needs_restart(self) -> bool:
         return any(step.verb in (RESTART, STOP) for step in self.steps)
 
     def phrases(self) -> list[str]:
-        """Describes how the disturbed run differs from the other."""
+        """Describes the operations, and how the disturbed run differs from the other."""
         names = {STOP: ABSENCE, RESTART: self.restart.phrase}
-        if self._misses_nothing():
+        if self._misses_nothing() or self.restart == Restart.ISOLATION:
             names[STOP] = self.restart.phrase
+        operations = dict.fromkeys(step.verb.replace("_", " ") for step in self.undisturbed().steps)
         verbs = [names.get(step.verb, step.verb) for step in self.steps if self.is_disturbance(step) and step.verb != START]
-        return [*choices.phrases(self.shape), *([f"after {', then '.join(verbs)}"] if verbs else [])]
+        after = [f"after {', then '.join(verbs)}"] if verbs else []
+        return [*choices.phrases(self.shape), *after, f"with these operations: {', '.join(operations)}"]
 
     def _misses_nothing(self) -> bool:
         return (STOP, START) in itertools.pairwise(step.verb for step in self.steps)
@@ -79,8 +92,11 @@ class CaseGenerator:
         self._subject, self._clients, self._random = subject, SUBJECTS[subject][0], random.Random(seed)
         self._clients.need(cluster)
         generic = disturbances.possible_on(cluster)
-        needs = {RELOAD: ELECTION, COMPACTION: disturbances.ROLL, DELETION: RESTART}  # what a cluster must allow for these
+        # What a cluster must allow for the disturbances of the search:
+        needs = {RELOAD: ELECTION, COMPACTION: disturbances.ROLL, DELETION: RESTART, RETENTION: disturbances.ROLL}
         self._possible = [name for name in self._clients.DISTURBANCES if needs.get(name, name) in generic]
+        left_out = () if cluster.is_reference else self._clients.ONLY_ON_REFERENCE
+        self._operations = {verb: weight for verb, weight in self._clients.OPERATIONS.items() if verb not in left_out}
         self._restarts = [RESTART, *([ABSENCE] if ELECTION in generic and len(cluster.nodes) > 2 else [])]
         shapes = choices.shapes_for(cluster)
         if not issubclass(self._clients, LogClients):
@@ -90,41 +106,56 @@ class CaseGenerator:
         self._transaction_versions = (1, 2) if cluster.features["transaction.version"] >= 2 else (1,)
 
     def generate(self, restarts: Sequence[Restart]) -> tuple[Case, Choices]:
-        """Returns a case, and the choices that it covers. It has two disturbances, of which at most one is a restart."""
+        """Returns a case, and the choices that it covers. It has a restart, which finds most, and one other disturbance."""
         chance, chosen, restart = self._random, next(self._combinations), self._random.choice(restarts)
         if restart.is_of_all and chosen[DISTURBANCE] == ABSENCE:
             chosen[DISTURBANCE] = RESTART
         verbs = [chosen[DISTURBANCE]]
-        if chosen[DISTURBANCE] not in self._restarts and chance.random() < SECOND_IS_RESTART:
-            verbs.append(RESTART if restart.is_of_all else chance.choice(self._restarts))
+        if chosen[DISTURBANCE] not in self._restarts:
+            verbs.append(RESTART if restart.is_of_all else self._restarts[-1])
         elif self._possible:
             verbs.append(chance.choice(self._possible))
         chance.shuffle(verbs)
-        steps = tuple(Step(verb, chance.getrandbits(32)) for verb in _verbs(self._clients, verbs, self._possible, chance))
+        parts = [(*self._some(self._weights(), TAIL_OPERATIONS), chance.choice(self._clients.CHECKS)) for _ in range(TAIL_PARTS)]
+        steps, tail = (tuple(Step(verb, chance.getrandbits(32)) for verb in some) for some in (self._verbs(verbs), itertools.chain(*parts)))
         shape = choices.unusual({name: value for name, value in chosen.items() if name != DISTURBANCE})
-        return Case(self._subject, steps, shape, restart, chance.choice(self._transaction_versions), chance.getrandbits(32)), chosen
+        version, first_timestamp = chance.choice(self._transaction_versions), int(time.time() * 1000) - RECORD_AGE_MS
+        return Case(self._subject, steps, shape, restart, version, chance.getrandbits(32), first_timestamp, tail), chosen
 
+    def _weights(self) -> dict[str, float]:
+        most, share = max(self._operations.values()), self._random.choice(KEPT_SHARES)
+        return {verb: weight for verb, weight in self._operations.items() if weight == most or self._random.random() < share}
 
-def _verbs(clients: type[Clients], chosen: Sequence[str], possible: Sequence[str], chance: random.Random) -> Iterator[str]:
-    most = max(clients.OPERATIONS.values())
-    weights = {verb: weight for verb, weight in clients.OPERATIONS.items() if weight == most or chance.random() < KEPT_SHARE}
+    def _some(self, weights: dict[str, float], count: int) -> list[str]:
+        return self._random.choices(list(weights), list(weights.values()), k=count)
 
-    def operations(counts: tuple[int, int]) -> list[str]:
-        return chance.choices(list(weights), list(weights.values()), k=chance.randint(*counts))
+    def _verbs(self, chosen: Sequence[str]) -> Iterator[str]:
+        chance, checks, weights = self._random, self._clients.CHECKS, self._weights()
 
-    def sometimes(verb: str) -> list[str]:
-        return [verb] if verb in possible and chance.random() < 0.6 else []
+        def operations(counts: tuple[int, int]) -> list[str]:
+            return self._some(weights, chance.randint(*counts))
 
-    yield from operations(WHILE_ABSENT)
-    yield from sometimes(ELECTION)  # so that the log has several leader epochs
-    for disturbance in chosen:
-        yield from operations(OPERATIONS)
-        if disturbance == ABSENCE:
-            yield from (STOP, *operations(WHILE_ABSENT), *sometimes(COMPACTION), START)
-        elif disturbance == DELETION:
-            yield from ("consume", DELETION)
-        else:  # whatever a disturbance loses is more likely to be gone if the log no longer has it either
-            yield from (*sometimes(COMPACTION), *sometimes(disturbances.ROLL), disturbance)
-        yield from chance.sample(clients.CHECKS, (len(clients.CHECKS) + 1) // 2)
-    yield from operations(WHILE_ABSENT)
-    yield from clients.CHECKS
+        def prepared(verb: str) -> list[str]:
+            return ["consume", verb] if verb in (DELETION, RETENTION) else [verb]
+
+        def sometimes(verb: str, probability: float = 0.6) -> list[str]:
+            return prepared(verb) if verb in self._possible and chance.random() < probability else []
+
+        def cleanup(probability: float) -> list[str]:
+            """Whatever a disturbance loses is more likely to be gone if the log no longer has it either."""
+            if self._clients.IS_COMPACTED:
+                return sometimes(COMPACTION, 0.9)
+            return sometimes(DELETION, probability) or sometimes(COMPACTION, probability / 2)
+
+        yield from operations(AT_ENDS)
+        yield from sometimes(ELECTION)  # so that the log has several leader epochs
+        yield from sometimes(disturbances.ROLL, 0.4)
+        for disturbance in chosen:
+            yield from operations(OPERATIONS)
+            if disturbance == ABSENCE:
+                yield from (STOP, *self._some(self._operations, chance.randint(*WHILE_ABSENT)), *cleanup(0.8), START)
+            else:
+                yield from (*cleanup(0.4), *prepared(disturbance))
+            yield from chance.sample(checks, (len(checks) + 1) // 2)
+        yield from operations(AT_ENDS)
+        yield from checks

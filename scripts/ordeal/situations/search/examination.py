@@ -1,6 +1,7 @@
 """Repeats a failed case, and reduces it to the steps and choices that it needs."""
 
 import functools
+import math
 from collections.abc import Sequence
 
 from ordeal.situations.outcomes import NotReached
@@ -10,6 +11,7 @@ from ordeal.situations.search.player import Failure
 
 Part = Step | str  # a step of a case, or the dimension of a choice
 REPETITIONS, REQUIRED, CONTROLS = 6, 2, 2
+CANDIDATES = 12  # in a pass, while that many remove something
 CONFIRMATION_S, REDUCTION_S = 25, 20  # at most
 MISMATCH_TIMEOUT_S = 0.3  # once the failure is confirmed, a read that is only late can at worst make its case less exact
 
@@ -30,7 +32,7 @@ class Examination:
         """
         self._generation.allow(CONFIRMATION_S)
         self._generation.mismatch_timeout_s = None
-        outcomes = self._generation.compare([self.failure.case] * REPETITIONS)
+        outcomes = self._generation.compare([self.failure.case] * REPETITIONS, self.failure.is_plain)
         if sum(not isinstance(outcome, NotReached) for outcome in outcomes) < REQUIRED:
             raise Inconclusive(next(str(outcome) for outcome in outcomes if isinstance(outcome, NotReached)))
         same = [one for one in outcomes if isinstance(one, Failure) and self._is_same(one) and one.expected == self.failure.expected]
@@ -50,14 +52,21 @@ class Examination:
         return any(one.run.views[: len(failure.expected)] == failure.expected for one in controls)
 
     def reduce(self) -> None:
-        """Each pass tries all removals side by side: first of each kind of step, and then of single ones."""
+        """Each pass tries all removals side by side: first of each kind of step, and then of ever shorter sequences of steps."""
         self._generation.allow(REDUCTION_S)
         self._generation.mismatch_timeout_s = MISMATCH_TIMEOUT_S * self._generation.cluster.time_scale
         steps = self.failure.case.steps[:-1]
         by_verb = [[step for step in steps if step.verb == verb] for verb in dict.fromkeys(step.verb for step in steps)]
         self._remove_some([*by_verb, *([name] for name in self.failure.case.shape)])
-        while self._remove_some([*([step] for step in self.failure.case.steps[:-1]), *([name] for name in self.failure.case.shape)]):
-            pass
+        length = len(steps)
+        while True:
+            steps = self.failure.case.steps[:-1]
+            length = min(length, math.ceil(len(steps) / CANDIDATES)) or 1
+            sequences = [steps[first : first + length] for first in range(0, len(steps), length)]
+            if not self._remove_some([*sequences, *([name] for name in self.failure.case.shape)]):
+                if length == 1:
+                    return
+                length //= 2
 
     def _remove_some(self, groups: Sequence[Sequence[Part]]) -> bool:
         """Returns whether a group could be removed, so that another pass may remove more."""
@@ -71,12 +80,13 @@ class Examination:
         """Returns which of the cases fail in the same way, and keeps the smallest of them."""
         if self._generation.is_over():
             return []
-        same = [one if isinstance(one, Failure) and self._is_same(one) else None for one in self._generation.compare(cases)]
+        outcomes = self._generation.compare(cases, self.failure.is_plain)
+        same = [one if isinstance(one, Failure) and self._is_same(one) else None for one in outcomes]
         self.failure = min([self.failure, *filter(None, same)], key=lambda one: len(one.case.steps) + len(one.case.shape))
         return list(map(bool, same))
 
     def _is_same(self, failure: Failure) -> bool:
-        return failure.place == self.failure.place
+        return (failure.place, failure.is_plain) == (self.failure.place, self.failure.is_plain)
 
 
 def _without(case: Case, parts: Sequence[Part]) -> Case:

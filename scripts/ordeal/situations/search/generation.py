@@ -2,6 +2,7 @@
 
 import concurrent.futures
 import contextlib
+import functools
 import time
 from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
@@ -14,7 +15,7 @@ from ordeal.situations.search.restarts import Ticket
 
 Outcome = Failure | NotReached | None
 Stopper = Callable[[str, Sequence[int]], contextlib.AbstractContextManager[None]]  # keeps brokers down with a fault
-ABSENCE_MAX_S = 5  # for the requests that a broker is to miss
+ABSENCE_MAX_S = 8  # for the requests that a broker is to miss
 POLL_S = 0.03
 
 
@@ -34,19 +35,21 @@ class Generation:
     def is_over(self) -> bool:
         return self._is_over()
 
-    def compare(self, cases: Sequence[Case]) -> list[Outcome]:
+    def compare(self, cases: Sequence[Case], only_plainly: bool = False) -> list[Outcome]:
         """All plain runs end before the first disturbance."""
         plain = [self.plain(case) for case in cases]
         outcomes = self.play({one: one.play_plainly for one in plain})
-        disturbed = {one: self._players.disturbed(one, self._is_over) for one in plain if outcomes[one] is None}
-        if self.mismatch_timeout_s:
-            for one in disturbed.values():
-                one.run.mismatch_timeout_s = self.mismatch_timeout_s
-        outcomes |= self.play({one: one.play_disturbed for one in disturbed.values()})
+        passed = [one for one in plain if outcomes[one] is None and not only_plainly]
+        disturbed = {one: self._timed(self._players.disturbed(one, self._is_over)) for one in passed}
+        outcomes |= self.play({one: functools.partial(one.play_disturbed, self._victim) for one in disturbed.values()})
         return [outcomes[disturbed.get(one, one)] for one in plain]
 
     def plain(self, case: Case) -> Player:
-        return self._players.plain(case, self._is_over)
+        return self._timed(self._players.plain(case, self._is_over))
+
+    def _timed(self, player: Player) -> Player:
+        player.run.mismatch_timeout_s = self.mismatch_timeout_s or player.run.mismatch_timeout_s
+        return player
 
     def play(self, works: Mapping[Player, Callable[[], Failure | None]]) -> dict[Player, Outcome]:
         """A restart begins when every run has ended or waits for one, so that it meets only those that expect it."""

@@ -3,6 +3,7 @@
 import contextlib
 import copy
 import dataclasses
+import functools
 import itertools
 import random
 import time
@@ -10,7 +11,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 
 from ordeal.defects.finding import Finding
-from ordeal.situations import disturbances
+from ordeal.situations import disturbances, settings
 from ordeal.situations.choices import Choices
 from ordeal.situations.cluster import Cluster, Partition
 from ordeal.situations.disturbances import ELECTION, RESTART, RETURN
@@ -18,15 +19,13 @@ from ordeal.situations.episode import OFFLOAD, TOPIC_PREFIX, Coordinator
 from ordeal.situations.faults import hosts
 from ordeal.situations.outcomes import NotReached, Overdue, Unserved, Violation
 from ordeal.situations.search import rules
-from ordeal.situations.search.cases import START, STOP, Case
-from ordeal.situations.search.operations.base import RELOAD, Clients
-from ordeal.situations.search.operations.logs import DELETION, LogClients
-from ordeal.situations.search.operations.tables import COMPACTION, TableClients
-from ordeal.situations.search.restarts import Ticket
+from ordeal.situations.search.cases import START, STOP, Case, Step
+from ordeal.situations.search.operations.base import COMPACTION, RELOAD, Clients
+from ordeal.situations.search.operations.logs import DELETION, RETENTION, LogClients
+from ordeal.situations.search.restarts import Restart, Ticket
 from ordeal.situations.search.run import Difference, Run, View
 
 CLEAN_UP_S, POLL_S = 2, 0.1
-RECORD_AGE_MS = 3_600_000  # so that no timestamp of a record can be taken for the broker's own time
 
 
 @dataclass
@@ -36,35 +35,36 @@ class Failure:
     finding: Finding
     expected: list[View]  # the responses of the plain run up to there; empty if the failure needs no comparison
     durations: dict[int, float]  # of the disturbances, by the number of the step
+    is_plain: bool  # the plain run has failed
 
 
 class Player:
-    def __init__(self, run: Run, case: Case, first_timestamp: int, is_over: Callable[[], bool]):
+    def __init__(self, run: Run, case: Case, is_over: Callable[[], bool]):
         self.run, self.case = run, case
         self.ticket: Ticket | None = None  # while it waits for a restart, or a broker is down
-        self._first_timestamp, run.is_cancelled = first_timestamp, is_over
+        run.is_cancelled = is_over
         self._durations: dict[int, float] = {}
 
     def play_plainly(self, pauses: Mapping[int, float] | None = None) -> Failure | None:
         """Raises NotReached if the run cannot be completed. `pauses` replace the disturbances."""
-        return self._play(lambda _, number: self.run.pause((pauses or {}).get(number, 0)))
+        return self._play((*self.case.steps, *self.case.tail), lambda _, number: self.run.pause((pauses or {}).get(number, 0)))
 
-    def play_disturbed(self) -> Failure | None:
+    def play_disturbed(self, victim: int) -> Failure | None:
         """Raises NotReached if the run cannot be completed, or if a retry may explain its difference."""
         self.run.variation = OFFLOAD  # if the topic is tiered, a replica is rebuilt from tiered storage
-        return self._play(self._disturb)
+        return self._play(self.case.steps, functools.partial(self._disturb, victim))
 
-    def _play(self, disturb: Callable[[Clients, int], None]) -> Failure | None:
+    def _play(self, steps: tuple[Step, ...], disturb: Callable[[Clients, int], None]) -> Failure | None:
         run = self.run
         with contextlib.closing(run), contextlib.ExitStack() as cleanup:
-            cleanup.callback(self._delete_topic)
+            cleanup.callback(self._delete_topics)
             done = 0
             try:
                 with run.uncompared():
-                    clients = self.case.clients(run, self._first_timestamp)
+                    clients = self.case.clients(run, self.case.first_timestamp)
                     cleanup.callback(self._close, clients)
                     clients.await_leaders()
-                for done, step in enumerate(self.case.steps, 1):
+                for done, step in enumerate(steps, 1):
                     if self.case.is_disturbance(step):
                         began = time.monotonic()
                         with run.uncompared():
@@ -73,7 +73,7 @@ class Player:
                     else:
                         getattr(clients, step.verb)(random.Random(step.seed))
             except (Difference, Violation, Unserved) as error:
-                return self._failure(error, self.case._replace(steps=self.case.steps[:done]))
+                return self._failure(error, self.case._replace(steps=steps[:done], tail=()))
         return None
 
     def _failure(self, error: Difference | Violation | Unserved, case: Case) -> Failure:
@@ -84,24 +84,31 @@ class Player:
             violation = Violation(error.violated, str(error))
         elif isinstance(error, Violation):
             violation = error
-        elif not step or case.is_disturbance(step) or not run.is_compared:
+        elif not step or case.is_disturbance(step):
             raise error
         elif run.is_ambiguous:
             raise NotReached("a retried request may have taken effect twice")
+        elif not run.is_compared and (keys := settings.changing_responses(run.cluster.given_settings)):
+            raise NotReached(f"a response is not the predicted one, which {keys[0]} may explain")
         elif isinstance(error, Difference):
             violation, place, expected = rules.violation_of(step.verb, error), error.place(), run.expected_so_far()
         else:
             violation, expected = Violation(error.violated, str(error)), run.expected_so_far()
         finding = dataclasses.replace(run.finding(case.subject, violation), steps=list(map(str, run.lines)))
-        return Failure(case, (violation.property, violation.circumstance, *place), finding, expected, self._durations)
+        place, is_plain = (violation.property, violation.circumstance, *place), not run.is_compared
+        return Failure(case.undisturbed() if is_plain else case, place, finding, expected, self._durations, is_plain)
 
-    def _disturb(self, clients: Clients, number: int) -> None:
+    def _disturb(self, victim: int, clients: Clients, number: int) -> None:
         run, step = self.run, self.case.steps[number]
         run.random = random.Random(step.seed)
         leaders: list[Partition | Coordinator] = [*clients.partitions, *clients.coordinators]
         if step.verb not in (STOP, START, RESTART):
             run.lines.append(f"disturbance: {step.verb}")
-        if step.verb in (STOP, RESTART):
+        if step.verb in (STOP, RESTART) and self.case.restart == Restart.ISOLATION:
+            self._isolate(victim, clients)
+        elif step.verb == STOP:
+            self._await_fencing(self._await_stop())
+        elif step.verb == RESTART:
             self._await_stop()
         if step.verb in (START, RESTART):
             self._await_start(leaders)
@@ -112,20 +119,48 @@ class Player:
         elif step.verb in disturbances.OF_OWN_PARTITION:
             for at in clients.partitions:
                 disturbances.OF_OWN_PARTITION[step.verb](run, at)
-        elif step.verb == DELETION and isinstance(clients, LogClients):
-            clients.delete_consumed()
-        elif step.verb == COMPACTION and isinstance(clients, TableClients):
+        elif step.verb in (DELETION, RETENTION) and isinstance(clients, LogClients):
+            (clients.delete_consumed if step.verb == DELETION else clients.expire_consumed)()
+        elif step.verb == COMPACTION:
             clients.compact()
         else:
             assert step.verb == STOP
         clients.await_leaders()
 
-    def _await_stop(self) -> None:
+    def _isolate(self, victim: int, clients: Clients) -> None:
+        """The victim leads when it is isolated, and accepts writes that it must truncate when it returns."""
+        run, cluster = self.run, self.run.cluster
+        led = [at for at in clients.partitions if victim in cluster.roles(at).replicas]
+        for at in led:
+            run.make_leader(at, [victim])
+        clients.await_leaders()
+        ticket = self._await_stop()
+        with run.uncompared(is_shown=True):
+            clients.write_uncommitted(victim, led)
+        self._await_fencing(ticket)
+
+    def _await_fencing(self, ticket: Ticket) -> None:
+        """Afterwards, no request goes to the absent broker."""
+        run, cluster, (victim,) = self.run, self.run.cluster, ticket.nodes
+
+        def is_replaced() -> bool:
+            if ticket.has_ended:
+                raise NotReached("an absent broker was not replaced in time")
+            leaders = {roles.leader for topic in run.created_topics for roles in cluster.partitions(topic).values()}
+            is_fenced = all((live := cluster.live_brokers(node)) and victim not in live for node in cluster.nodes if node != victim)
+            return is_fenced and leaders.isdisjoint((victim, -1))
+
+        while not is_replaced():
+            run.sleep(2 * POLL_S)
+        run.forget_coordinators()
+
+    def _await_stop(self) -> Ticket:
         ticket = self.ticket = Ticket(self.case.restart)
         while not ticket.nodes:
             self.run.sleep(POLL_S)
         self.run.lines.append(f"disturbance: {ticket.restart.fault} of {hosts(ticket.nodes)}")
         self.run.forget_coordinators()
+        return ticket
 
     def _await_start(self, leaders: list[Partition | Coordinator]) -> None:
         """A broker that has restarted then leads everything, so that each response comes from what it has recovered."""
@@ -136,7 +171,7 @@ class Player:
         while not ticket.has_ended:
             run.sleep(POLL_S)
         self.ticket = None
-        run.lines.append(f"disturbance: start of {hosts(ticket.nodes)}")
+        run.lines.append(f"disturbance: return of {hosts(ticket.nodes)}")
         for node in ticket.nodes:
             run.call(node, "ApiVersions", {"ClientSoftwareName": "ordeal", "ClientSoftwareVersion": "1"}, "replace the lost connections")
         for of in leaders if cluster.elects and len(ticket.nodes) < len(cluster.nodes) else ():
@@ -152,21 +187,22 @@ class Player:
         with self.run.uncompared(), contextlib.suppress(NotReached):  # what remains only takes space, or times out
             clients.close()
 
-    def _delete_topic(self) -> None:
+    def _delete_topics(self) -> None:
         """The deletion of a tiered topic can block Apache Kafka for minutes (docs/evidence/findings.md)."""
         cluster: Cluster = self.run.cluster
-        if self.run.topics_created and self.run.name not in cluster.tiered_topics:
+        if names := [name for name in self.run.created_topics if name not in cluster.tiered_topics]:
             with contextlib.suppress(NotReached):  # a topic that remains only takes space
-                cluster.call(cluster.controller(), "DeleteTopics", {"TopicNames": [self.run.name], "TimeoutMs": 0})
-            cluster.forget_topic(self.run.name)
+                cluster.call(cluster.controller(), "DeleteTopics", {"TopicNames": names, "TimeoutMs": 0})
+            for name in names:
+                cluster.forget_topic(name)
 
 
 class Players:
-    """Gives each run its own names, and the same timestamps."""
+    """Gives each run its own names."""
 
     def __init__(self, cluster: Cluster):
         self.cluster = self._reference = cluster
-        self._numbers, self._first_timestamp = itertools.count(1), int(time.time() * 1000) - RECORD_AGE_MS
+        self._numbers = itertools.count(1)
 
     def compared_with(self, reference: Cluster) -> "Players":
         """Returns players whose plain runs are on another cluster."""
@@ -186,4 +222,4 @@ class Players:
         name = f"{TOPIC_PREFIX}{case.subject}.{next(self._numbers):06}"  # no name is the beginning of another
         run = Run(self._reference if expected is None else self.cluster, name, case.transaction_version, shape, expected)
         run.reseed(str(case.seed))
-        return Player(run, case, self._first_timestamp, is_over)
+        return Player(run, case, is_over)

@@ -14,7 +14,15 @@ WRONGLY_ACCEPTED = {
     "write_in_old_epoch": "zombie-write",
     "write_after_end": "zombie-write",
     "act_as_zombie": "zombie-write",
+    "fence": "zombie-write",
     "commit_as_stale": "fenced-commit",
+}
+# By API: the rule that is broken if nothing more exact applies.
+OF_APIS = {
+    "ListOffsets": "wrong-lookup",
+    "OffsetForLeaderEpoch": "wrong-lookup",
+    "ShareFetch": "wrong-share-delivery",
+    **dict.fromkeys(("DescribeConfigs", "DescribeClientQuotas", "DescribeAcls", "DescribeTopicPartitions"), "wrong-metadata"),
 }
 
 
@@ -22,7 +30,7 @@ def violation_of(verb: str, difference: Difference) -> Violation:
     field = difference.field.rpartition("].")[2]
     expected, found = (_text(field, value) for value in (difference.expected, difference.found))
     text = f"{difference.what}: in the response to {difference.api}, {field} is {found} instead of {expected}"
-    return Violation(_rule(verb, difference, field), text, difference.circumstance)
+    return Violation(difference.rule or _rule(verb, difference, field), text, difference.circumstance)
 
 
 def _text(field: str, value: object) -> str:
@@ -41,17 +49,19 @@ def _rule(verb: str, difference: Difference, field: str) -> str:
         return "broken-sequence"
     if api == "Fetch" and field.startswith(("record ", "key ")):
         return _rule_of_record(field, expected, found)
-    if field in ("LastStableOffset", "completion of the transaction") and found < expected:
+    if field.endswith(("LastStableOffset", "completion of the transaction")) and ABSENT not in (expected, found) and found < expected:
         return "hanging-transaction"
-    if api in ("ListOffsets", "OffsetForLeaderEpoch"):
-        return "wrong-lookup"
+    if field.startswith(("the number of owners ", "the number of owned ")):
+        return "wrong-assignment"
+    if field.startswith("the offset of "):
+        return "wrong-committed-offset"
     if field == "CommittedOffset":
         return "committed-offset-regression" if found < expected else "uncommitted-offset"
     if api == "DescribeProducers" and found == ABSENT:
         return "forgotten-producer"
     if api == "ShareFetch" and ABSENT in (expected, found):
         return "forgotten-record" if found == ABSENT else "delivered-after-ack"
-    return CHANGED_RESPONSE
+    return OF_APIS.get(api, CHANGED_RESPONSE)
 
 
 def _rule_of_record(field: str, expected: object, found: object) -> str:

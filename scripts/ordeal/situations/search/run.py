@@ -1,4 +1,7 @@
-"""One run of a generated case. It records each response, or compares it with that of an earlier run."""
+"""One run of a generated case. It records each response, or compares it with that of an earlier run.
+
+Both runs share a bug that needs no disturbance. So the first is compared with a prediction, where the operations have one.
+"""
 
 import contextlib
 import re
@@ -16,20 +19,23 @@ from ordeal.situations.choices import Choices
 from ordeal.situations.clients.logs import FILLER
 from ordeal.situations.cluster import Cluster, Partition
 from ordeal.situations.episode import STALL_S, Destination, Episode, Exchange, Reply, Result
-from ordeal.situations.outcomes import NotReached
+from ordeal.situations.outcomes import NotReached, Overdue
 
 View = dict[str, Any]  # a response without anything that may differ between two runs
 SETTLE_S = 3  # for an effect to become visible, or for a new leader or a late broker to return the expected response to a read
+EVENTUAL_FACTOR = 3  # of that time, for what a coordinator does in the background
 READS = ("Describe", "ListOffsets", "OffsetFetch", "Metadata", "ConsumerGroupDescribe")  # prefixes of the APIs that change nothing
 # A second attempt of these has another effect or response than the first.
 NOT_IDEMPOTENT = ("InitProducerId", "JoinGroup", "LeaveGroup", "DeleteGroups", "ConsumerGroupHeartbeat", "CreatePartitions",
-                  "DeleteAcls", "AlterUserScramCredentials", "ShareFetch", "ShareAcknowledge")  # fmt: skip
+                  "DeleteAcls", "AlterUserScramCredentials", "ShareFetch", "ShareAcknowledge", "ShareGroupHeartbeat",
+                  "StreamsGroupHeartbeat", "DeleteTopics")  # fmt: skip
 WITHOUT_EFFECT = {Error.COORDINATOR_LOAD_IN_PROGRESS, Error.CONCURRENT_TRANSACTIONS, Error.UNKNOWN_TOPIC_OR_PARTITION}
 # These say where a request went, or depend on the number of elections.
 IGNORED = {"ThrottleTimeMs", "ErrorMessage", "RecordErrors", "CurrentLeader", "NodeEndpoints", "LeaderEpoch", "TopicId", "ClientHost",
            "LogStartOffset", "LogAppendTimeMs", "Brokers", "ControllerId", "LeaderId", "ReplicaNodes", "IsrNodes",
            "OfflineReplicas"}  # fmt: skip
 NAMES_OF_TOPIC = {"Produce": "Name", "OffsetCommit": "Name", "OffsetFetch": "Name"}  # later versions have an id in its place
+DELETION_BY_ID = 6  # a version of DeleteTopics
 OFFSETS = {"BaseOffset", "Offset", "LowWatermark"}
 # Which of these rejects a stale producer depends on the request's version, and on whether the leader or the coordinator notices first.
 STALE_PRODUCER = {Error.INVALID_PRODUCER_EPOCH, Error.PRODUCER_FENCED, Error.INVALID_TXN_STATE, Error.TRANSACTION_ABORTABLE}
@@ -45,6 +51,7 @@ class Difference(Exception):
     expected: Any
     found: Any
     circumstance: str = Circumstance.NONE
+    rule: str = ""  # if the operation knows which one is broken
 
     def place(self) -> tuple[str, str]:
         """It stays the same when other requests are removed from the case."""
@@ -102,15 +109,24 @@ class Run(Episode):
 
         if not self._compares:
             return send()
-        self._compare(api, what, view, is_read=api.startswith(READS), has_optional_fields=True)
+        self._compare(api, what, view, api.startswith(READS), None, has_optional_fields=True)
         return replies[-1]
 
-    def compare(self, api: str, what: str, observe: Callable[[], View], is_read: bool = True) -> View:
-        """Compares what several requests return together."""
+    def compare(self, api: str, what: str, observe: Callable[[], View], waits: int = 1, predicted: View | None = None) -> View:
+        """Compares what several requests return together. A mismatch may last for this number of `waits` for a late broker."""
         with self.uncompared(is_shown=True):
-            return self._compare(api, what, observe, is_read, has_optional_fields=False)
+            return self._compare(api, what, observe, waits, predicted, has_optional_fields=False)
 
-    def _compare(self, api: str, what: str, observe: Callable[[], View], is_read: bool, has_optional_fields: bool) -> View:
+    def expect(self, api: str, what: str, predicted: View, found: View, rule: str = "") -> None:
+        for field in differences.compared("", predicted, found):
+            raise Difference(api, what, *field, rule=rule)
+
+    def _compare(
+        self, api: str, what: str, observe: Callable[[], View], waits: int, predicted: View | None, has_optional_fields: bool
+    ) -> View:
+        if self._expected is not None and len(self.views) == len(self._expected):
+            raise NotReached("the runs have sent different requests")
+        expected = predicted if self._expected is None else self._expected[len(self.views)]
         view: View = {}
         found: list[Difference] = []
         shown = len(self.lines)
@@ -119,26 +135,28 @@ class Run(Episode):
             nonlocal view, found
             del self.lines[shown:]
             view = observe()
-            if self._expected is not None:
-                if len(self.views) == len(self._expected):
-                    raise NotReached("the runs have sent different requests")
-                fields = differences.compared("", self._expected[len(self.views)], view)
+            if expected is not None:
+                fields = differences.compared("", expected, view)
                 found = [Difference(api, what, *one) for one in fields if not (has_optional_fields and _is_of_other_version(*one))]
             return not found
 
-        if not (self.soon(agrees, self.mismatch_timeout_s) if is_read else agrees()):
+        if not (self.soon(agrees, waits * self.mismatch_timeout_s) if waits else agrees()):
             raise min(found, key=lambda one: "ErrorCode" not in one.field)
         self.views.append(view)
         return view
 
-    def soon(self, holds: Callable[[], object], timeout_s: float = 0) -> bool:
-        """Whether the condition comes to hold in time. The failure of a broker restarts the timeout."""
-        pace, pause_s, timeout_s = self.cluster.pace, 0.01, timeout_s or SETTLE_S * self.cluster.time_scale
-        deadline, has_failed = pace.now() + timeout_s, self.cluster.watch_failures()
+    def soon(self, holds: Callable[[], object], timeout_s: float = 0, progress: Callable[[], int] = int) -> bool:
+        """Whether the condition comes to hold in time. Progress restarts the timeout, as does a broker's failure or return."""
+        cluster, pause_s, timeout_s = self.cluster, 0.01, timeout_s or SETTLE_S * self.cluster.time_scale
+
+        def state() -> tuple[int, int, int]:
+            return progress(), cluster.failures_begun, cluster.failures_ended
+
+        deadline, before = cluster.pace.now() + timeout_s, state()
         while not holds():
-            if has_failed():
-                deadline, has_failed = pace.now() + timeout_s, self.cluster.watch_failures()
-            elif pace.now() > deadline:
+            if state() != before:
+                deadline, before, pause_s = cluster.pace.now() + timeout_s, state(), 0.001
+            elif cluster.pace.now() > deadline:
                 return False
             self.sleep(pause_s)
             pause_s = min(2 * pause_s, 0.25)
@@ -158,9 +176,20 @@ class Run(Episode):
             results.extend(filter(None, [done()]))
             return bool(results)
 
-        if not self.soon(is_done, STALL_S * self.cluster.time_scale):
+        if not self.soon(is_done, STALL_S * self.cluster.time_scale, progress):
             raise stalled
         return results[0]
+
+    def delete_topic(self, name: str, by_id: bool = False) -> None:
+        """Returns when no broker that is present lists the topic."""
+        cluster = self.cluster
+        with self.uncompared(is_shown=True):
+            request = {"Topics": [{"Name": None, "TopicId": cluster.topic_ids[name]}]} if by_id else {"TopicNames": [name]}
+            timeout = {"TimeoutMs": 5000 * cluster.time_scale}
+            self.call(None, "DeleteTopics", request | timeout, f"delete {name}", DELETION_BY_ID if by_id else None, attempts=1).ok()
+        self.until(lambda: {cluster.lists(node, name) for node in cluster.present()} == {False}, Overdue(f"{name} is still listed"))
+        cluster.forget_topic(name)
+        self.created_topics.remove(name)
 
     def pause(self, seconds: float) -> None:
         deadline = time.monotonic() + seconds
@@ -185,6 +214,8 @@ class Run(Episode):
                 return {key: cleaned(one, key) for key, one in value.items() if key not in IGNORED and key != NAMES_OF_TOPIC.get(api)}
             if name.endswith("ErrorCode") and value:
                 return name_of(Error.PRODUCER_FENCED if value in STALE_PRODUCER else value)
+            if name == "ProducerId" and value >= 0:
+                return value + 1  # Roles takes 0 for no id
             return position(value) if name in OFFSETS and value >= 0 else value
 
         return self._roles.response(schema.find(api).response, cleaned(response))

@@ -1,26 +1,27 @@
 """Runs one generation of cases at a time, and examines those that fail."""
 
+import contextlib
 import dataclasses
 import itertools
 import math
 import random
 from collections import Counter
-from collections.abc import Collection, Iterator
+from collections.abc import Collection
 
 from ordeal.situations import settings
 from ordeal.situations.cluster import Cluster
 from ordeal.situations.journal import Journal
 from ordeal.situations.outcomes import NotReached, Unsupported
+from ordeal.situations.search import restarts
 from ordeal.situations.search.cases import SUBJECTS, CaseGenerator
 from ordeal.situations.search.examination import Examination, Inconclusive
 from ordeal.situations.search.generation import Generation, Stopper
 from ordeal.situations.search.lockstep import Lockstep
 from ordeal.situations.search.player import Failure, Players
-from ordeal.situations.search.restarts import Restart
 
-CASES, RESTARTS = 49, 2  # per generation; a slower broker gets fewer of both
+CASES, RESTARTS = 55, 3  # per generation; a slower broker gets fewer of both
 CASES_ALONE = 84  # most of a generation's time goes to its restarts
-GENERATION_MAX_S = 40
+GENERATION_MAX_S = 80
 EXAMINATIONS_MAX = 3  # per generation, of failures that do not recur
 
 
@@ -39,7 +40,8 @@ class Search:
                 journal.record_offered(self._generators[subject].offered)
             except Unsupported as reason:
                 journal.record_missed(subject, str(reason))
-        self._restarts: Iterator[Restart] = itertools.cycle(Restart)
+        possible = restarts.possible_on(cluster)
+        self._restarts = itertools.cycle(self._random.sample(possible, len(possible)))
         self._reported: set[tuple[str, ...]] = set()  # the places of confirmed failures
 
     def has_cases(self) -> bool:
@@ -48,17 +50,21 @@ class Search:
     def run_generation(self, stopped: Stopper) -> None:
         """No other fault may be active. The trial's end abandons the cases, but not the examination of one that has failed."""
         cluster = self._cluster
-        restarts = list(itertools.islice(self._restarts, math.ceil(RESTARTS / cluster.time_scale)))
-        count = math.ceil((CASES_ALONE if self._is_alone else CASES / cluster.time_scale) / len(self._generators))
-        cases = [generator.generate(restarts) for generator in self._generators.values() for _ in range(count)]
+        kinds = list(itertools.islice(self._restarts, math.ceil(RESTARTS / cluster.time_scale)))
+        count = max(1, round((CASES_ALONE if self._is_alone else CASES / cluster.time_scale) / len(self._generators)))
+        cases = [generator.generate(kinds) for generator in self._generators.values() for _ in range(count)]
 
         def generation_of(players: Players) -> Generation:
-            generation = Generation(players, stopped, self._random.choice(cluster.nodes))
+            generation = Generation(players, stopped, self._victim(kinds))
             generation.allow(GENERATION_MAX_S, cluster.faults_over.is_set)
             return generation
 
         generation, failures = generation_of(self._players), []
-        for (case, covered), outcome in zip(cases, generation.compare([case for case, _ in cases])):
+        outcomes = generation.compare([case for case, _ in cases])
+        missed = sum(isinstance(outcome, NotReached) for outcome in outcomes)
+        if generation.is_over() and not cluster.faults_over.is_set() and 2 * missed > len(cases):
+            self._journal.record_undecided(cases[0][0].subject, f"only {len(cases) - missed} of {len(cases)} generated cases ended in time")
+        for (case, covered), outcome in zip(cases, outcomes):
             if isinstance(outcome, NotReached):
                 self._journal.record_missed(case.subject, str(outcome))
             elif outcome:
@@ -69,10 +75,20 @@ class Search:
         if self._lockstep and not cluster.faults_over.is_set():
             self._lockstep.compare([case for case, _ in cases], generation_of)
 
+    def _victim(self, kinds: Collection[restarts.Restart]) -> int:
+        """A request that Apache Kafka has forwarded to an isolated controller blocks all others for 30 s."""
+        cluster, spared = self._cluster, 0
+        if restarts.Restart.ISOLATION in kinds and not cluster.is_reference:
+            with contextlib.suppress(NotReached):  # any broker will do
+                spared = cluster.active_controller()
+        return self._random.choice([node for node in cluster.nodes if node != spared])
+
     def _examine(self, generation: Generation, failures: list[Failure]) -> None:
-        """One bug often fails many cases, so this ends with the first new finding. It begins with the most frequent, shortest failure."""
+        """One bug often fails many cases, so this ends with the first new finding. It begins with the simplest, most frequent failure."""
         counts, refuted = Counter(failure.place for failure in failures), 0
-        for failure in sorted(failures, key=lambda one: (-counts[one.place], one.case.needs_restart(), len(one.case.steps))):
+        for failure in sorted(
+            failures, key=lambda one: (not one.is_plain, -counts[one.place], one.case.needs_restart(), len(one.case.steps))
+        ):
             subject, text = failure.case.subject, failure.finding.text
             if failure.place in self._reported or self._is_on_record(failure):
                 self._journal.record_violation(failure.finding)

@@ -11,27 +11,34 @@ from typing import ClassVar, Generic, TypeVar
 from ordeal.kafka import primitives
 from ordeal.situations import disturbances
 from ordeal.situations.clients.groups import PARTITIONS, ClassicMember, ConsumerMember, Member
-from ordeal.situations.cluster import Cluster, only
-from ordeal.situations.episode import GROUP
+from ordeal.situations.cluster import Cluster
 from ordeal.situations.outcomes import NotReached, Unsupported
-from ordeal.situations.search.operations.base import ANCHOR, RELOAD, Clients, fetch_offsets, offset_fields
+from ordeal.situations.search.operations.base import (
+    ANCHOR,
+    COMPACTION,
+    PROMPT_GROUP,
+    RELOAD,
+    Clients,
+    delete_offset,
+    fetch_offsets,
+    offset_fields,
+)
 from ordeal.situations.search.run import Run, View
 
 AnyMember = TypeVar("AnyMember", bound=Member)
 MEMBERS_MAX = 3
 REBALANCE_MS = 8000  # longer than a fault delays a join
 OF_OFFSETS = {"commit": 4, "commit_as_stale": 2, "fetch_offsets": 2, "delete_offset": 0.7, "delete_group": 0.7, "describe": 2}
-# Apache Kafka otherwise computes an assignment later, and ends a session after 45 s.
-OF_CONSUMER_GROUP = {
-    "consumer.assignment.interval.ms": "0",
-    "consumer.assignor.offload.enable": "false",
-    "consumer.session.timeout.ms": "60000",
-}
+
+
+def member_id(name: str) -> str:
+    """It is the same in each run, because the assignment depends on it."""
+    return primitives.of_id(hashlib.sha256(name.encode()).digest()[:16])
 
 
 class GroupClients(Clients, Generic[AnyMember]):
     CHECKS = ("describe", "fetch_offsets", "commit_as_stale", "heartbeat", "commit")
-    DISTURBANCES = (RELOAD, disturbances.RETURN)
+    DISTURBANCES = (RELOAD, disturbances.RETURN, COMPACTION)
 
     def __init__(self, run: Run, first_timestamp: int):
         super().__init__(run, first_timestamp)
@@ -59,8 +66,7 @@ class GroupClients(Clients, Generic[AnyMember]):
         fetch_offsets(self.group, chance)
 
     def delete_offset(self, chance: random.Random) -> None:
-        topics = [{"Name": self.group.topic, "Partitions": [{"PartitionIndex": chance.randrange(ANCHOR)}]}]
-        self.group.call("OffsetDelete", "delete an offset", {"Topics": topics})
+        delete_offset(self.group, chance)
 
     def delete_group(self, chance: random.Random) -> None:
         if not self.run.call(self.group.coordinator, "DeleteGroups", {"GroupsNames": [self.run.name]}, "delete the group").error:
@@ -110,7 +116,7 @@ class ClassicGroupClients(GroupClients[ClassicMember]):
                 raise NotReached("a rebalance was interrupted")
             return self._generation()
 
-        self.run.compare("JoinGroup", f"member {old.name} is replaced", view, is_read=False)
+        self.run.compare("JoinGroup", f"member {old.name} is replaced", view, waits=0)
 
     def _rebalance(self, newcomer: ClassicMember | None = None) -> None:
         others = self.members.copy()
@@ -131,7 +137,7 @@ class ClassicGroupClients(GroupClients[ClassicMember]):
             return self._generation()
 
         if self.members:
-            self.run.compare("JoinGroup", "the members rebalance", view, is_read=False)
+            self.run.compare("JoinGroup", "the members rebalance", view, waits=0)
 
     def _assignment(self) -> dict[str, list[int]]:
         """Each member sends it, because the choice of the leader is the broker's."""
@@ -161,10 +167,7 @@ class ConsumerGroupClients(GroupClients[ConsumerMember]):
     def __init__(self, run: Run, first_timestamp: int):
         super().__init__(run, first_timestamp)
         self._left_static: list[ConsumerMember] = []
-        with run.uncompared():
-            settings = {key: value for key, value in OF_CONSUMER_GROUP.items() if not run.configure_group({key: value}).error}
-            if settings and not run.soon(lambda: self._settings().items() >= settings.items()):
-                raise NotReached("the coordinator did not apply the group's settings")
+        self.configure_group("consumer", PROMPT_GROUP)
 
     @classmethod
     def need(cls, cluster: Cluster) -> None:
@@ -172,14 +175,9 @@ class ConsumerGroupClients(GroupClients[ConsumerMember]):
         if not cluster.features.get("group.version"):
             raise Unsupported("the consumer rebalance protocol is not enabled")
 
-    def _settings(self) -> dict[str, str]:
-        resource = {"ResourceType": GROUP, "ResourceName": self.run.name, "ConfigurationKeys": list(OF_CONSUMER_GROUP)}
-        described = self.run.call(self.group.coordinator, "DescribeConfigs", {"Resources": [resource]}, "read the group's settings")
-        return {row["Name"]: row["Value"] for row in only(described.ok(), "Results")["Configs"]}
-
     def _join(self, instance: str | None) -> None:
         member = ConsumerMember(self.group, self.new_name(), instance)
-        member.id = primitives.of_id(hashlib.sha256(member.name.encode()).digest()[:16])  # the assignment depends on it
+        member.id = member_id(member.name)
         if not member.heartbeat().error:
             self.members.append(member)
 

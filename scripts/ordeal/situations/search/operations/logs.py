@@ -2,86 +2,34 @@
 
 import bisect
 import contextlib
-import copy
-import itertools
 import random
-import zlib
+import time
 from collections import defaultdict
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any, ClassVar
 
 from ordeal.defects.finding import Circumstance
 from ordeal.kafka import batches
 from ordeal.kafka.error_codes import Error
 from ordeal.situations import disturbances
-from ordeal.situations.clients.logs import FILLER, Batch, Log, complete_batches, delivered, offset_of
+from ordeal.situations.clients.logs import FILLER, Batch, batch_of, complete_batches, offset_of
 from ordeal.situations.clients.producers import Producer
 from ordeal.situations.cluster import Partition, only
 from ordeal.situations.episode import EARLIEST, LATEST, Reply
 from ordeal.situations.outcomes import NotReached
 from ordeal.situations.search.operations.base import Clients
+from ordeal.situations.search.operations.tracked_log import MAX_TIMESTAMP, TrackedLog
 from ordeal.situations.search.run import Difference, Run, View
 
-DELETION = "a deletion of consumed records"
-MAX_TIMESTAMP = -3  # as a timestamp of ListOffsets
+DELETION, RETENTION = "a deletion of consumed records", "the expiry of consumed records"
 IN_FLIGHT = 5
 EPOCH_BUMPS_MAX = 6  # per producer, which may begin near the highest epoch
-RECORD_INTERVAL_MS, TIMESTAMP_JITTER_MS = 100, 500  # so that timestamps rise, but not in order
+RECORD_INTERVAL_MS, TIMESTAMP_JITTER_MS = 30_000, 150_000  # so that timestamps rise, but not in order
+RECORD_AGE_MS = 12 * 3_600_000  # of the first; none can be taken for the broker's own time, and no producer expires
+RETENTION_MARGIN_MS, RETENTION_PASS_S = 120_000, 1.2  # for the time in which the setting applies, and the brokers' interval
+# The weights of the numbers of records in a batch. Where all have one size, the sequence numbers of different batches coincide.
+BATCH_SIZES = ({1: 8, 2: 5, 3: 3, 40: 1}, {1: 2, 2: 3, 5: 3}, {1: 1}, {2: 1})
 OF_LOGS = (disturbances.ELECTION, disturbances.RETURN, disturbances.REBUILD, disturbances.MOVE, disturbances.ROLL, disturbances.GROWTH)
-
-
-class TrackedLog(Log):
-    """It numbers the acknowledged records. Their numbers are the same in each run, whatever else takes offsets."""
-
-    def __init__(self, run: Run, at: Partition):
-        super().__init__(run, at, is_empty=True)
-        self.offsets: list[int] = []
-        self.timestamps: list[int] = []
-        self.epochs: list[int] = []  # the leader epoch of each record
-        self.deleted = 0  # records, in each run
-        self.consumed = 0  # records that no operation uses any more, and which a disturbance may delete
-        run.positions[at] = self.position
-
-    def position(self, offset: int) -> int:
-        """Returns the number of records before the offset. The log may start anywhere among the consumed ones."""
-        count = bisect.bisect_left(self.offsets, offset)
-        return self.deleted if self.deleted <= count <= self.consumed else count
-
-    def offset_at(self, position: int) -> int:
-        if position < len(self.offsets):
-            return self.offsets[position]
-        return self.offsets[-1] + 1 if self.offsets else 0
-
-    def track(self, batch: Batch, reply: Reply) -> bool:
-        """Returns whether the batch was appended, and is no retry."""
-        if reply.error or (first := offset_of(reply)) < self.offset_at(len(self.offsets)):
-            return False
-        self.offsets += range(first, first + len(batch["Records"]))
-        self.timestamps += (record.get("Timestamp", batch["BaseTimestamp"]) for record in batch["Records"])
-        return True
-
-    def counts_deleted(self, sought: int, results: tuple[int, int]) -> bool:
-        """Whether a lookup that includes the deleted records explains one of these two timestamps."""
-        deleted = self.timestamps[: self.deleted]
-        if sought == MAX_TIMESTAMP:
-            return max(results) in deleted and max(results) >= max(self.timestamps[self.deleted :], default=0)
-        return min(results) == -1 and max(deleted, default=-1) >= sought
-
-    def records(self, first: int, isolation: int, node: int = 0) -> tuple[View, dict[int, Batch]]:
-        """Reads to the end. Returns the ends of the log, and the records by offset."""
-        offset, found = self.offset_at(first), dict[int, Batch]()
-        while True:
-            fetched = self.fetch(offset, self.fetch_limit, node, IsolationLevel=isolation)
-            if fetched["ErrorCode"]:
-                return {"ErrorCode": Error(fetched["ErrorCode"]).name}, {}
-            offsets, complete = {one.offset for one in delivered(fetched)}, complete_batches(fetched)
-            for batch in complete:
-                by_offset = {batch["BaseOffset"] + record["OffsetDelta"]: record for record in batch["Records"]}
-                found |= {at: record for at, record in by_offset.items() if at in offsets and at >= offset and record["Key"] != FILLER}
-            end = max((batch["BaseOffset"] + batch["LastOffsetDelta"] + 1 for batch in complete), default=0)
-            if end <= offset or end >= fetched["LastStableOffset" if isolation else "HighWatermark"]:
-                return {name: self.position(fetched[name]) for name in ("HighWatermark", "LastStableOffset")}, found
-            offset = end
 
 
 class Writer:
@@ -96,13 +44,13 @@ class Writer:
 
 class LogClients(Clients):
     OPERATIONS: ClassVar[Mapping[str, float]] = {
-        "write": 8, "write_plain": 2, "retry": 3, "skip_sequence": 1, "bump_epoch": 1, "write_in_old_epoch": 1, "write_invalid": 0.5,
+        "write": 8, "write_plain": 2, "retry": 3, "skip_sequence": 1, "bump_epoch": 2, "write_in_old_epoch": 1, "write_invalid": 0.5,
         "read": 2, "look_up_time": 2, "look_up_ends": 1, "look_up_epoch": 1.5, "describe_producers": 1, "consume": 1, "delete_records": 1,
     }  # fmt: skip
     CHECKS: ClassVar[Sequence[str]] = (
         "retry", "read", "look_up_time", "look_up_ends", "look_up_epoch", "describe_producers", "write_in_old_epoch", "skip_sequence",
     )  # fmt: skip
-    DISTURBANCES: ClassVar[Sequence[str]] = (*OF_LOGS, DELETION)
+    DISTURBANCES: ClassVar[Sequence[str]] = (*OF_LOGS, DELETION, RETENTION)
     PARTITIONS = 1
     SETTINGS: ClassVar[Mapping[str, object]] = {}
     RETRIED_BATCHES = IN_FLIGHT
@@ -110,14 +58,17 @@ class LogClients(Clients):
 
     def __init__(self, run: Run, first_timestamp: int):
         super().__init__(run, first_timestamp)
-        self.partitions = run.topic(self.PARTITIONS, self.SETTINGS)
+        self.partitions = self.create_partitions()
         self.logs = [TrackedLog(run, at) for at in self.partitions]
         self.writers: dict[str, Writer] = {}
         self.has_failed = run.cluster.watch_failures()
-        self._numbers = itertools.count()
+        self._records, self._sizes = 0, self.style.choice(BATCH_SIZES)
+
+    def create_partitions(self) -> list[Partition]:
+        return self.run.topic(self.PARTITIONS, self.SETTINGS)
 
     def new_record(self, chance: random.Random) -> Batch:
-        number = next(self._numbers)
+        number, self._records = self._records, self._records + 1
         [value] = chance.choices((f"v{number}", None, "", chance.randbytes(3000).hex()), (16, self.TOMBSTONES, 1, 1))
         timestamp = self.first_timestamp + RECORD_INTERVAL_MS * number + chance.randrange(TIMESTAMP_JITTER_MS)
         return {"Key": self.new_key(number, chance), "Value": value, "Timestamp": timestamp}
@@ -125,10 +76,12 @@ class LogClients(Clients):
     def new_key(self, number: int, chance: random.Random) -> str | None:
         return None if chance.random() < 0.1 else f"k{number}"
 
-    def new_batch(self, chance: random.Random, log: TrackedLog, producer: Producer | None = None) -> Batch:
-        [count] = chance.choices((1, 2, 3, 40), (8, 5, 3, 1))
+    def new_batch(
+        self, chance: random.Random, log: TrackedLog, producer: Producer | None = None, record: Callable[[], Batch] | None = None
+    ) -> Batch:
+        [count] = chance.choices(list(self._sizes), list(self._sizes.values()))
         header = producer.batch(log, dict.fromkeys(map(str, range(count)))) if producer else {}
-        records = [self.new_record(chance) for _ in range(count)]
+        records = [record() if record else self.new_record(chance) for _ in range(count)]
         return header | {"Records": records, "BaseTimestamp": records[0]["Timestamp"]}
 
     def writer(self, chance: random.Random) -> Writer:
@@ -141,14 +94,38 @@ class LogClients(Clients):
         return chance.choice(list(self.writers.values())) if self.writers else None
 
     def send(self, log: TrackedLog, batch: Batch, producer: Producer | None) -> bool:
-        """Returns whether the batch was appended."""
-        if not log.track(batch, producer.send(log, batch) if producer else log.produce(batch)):
+        """Sends a new batch, and returns whether it was appended."""
+        reply = _produce(log, batch, producer)
+        if reply.error:
             return False
+        if not log.track(batch, reply):
+            earlier = f"{offset_of(reply)}, the offset of an earlier batch,"
+            raise Difference("Produce", reply.request, "BaseOffset", "the end of the log", earlier, rule="lost-write")
         if "look_up_epoch" in self.OPERATIONS:
             with self.run.uncompared():
                 found = self.run.until(lambda: complete_batches(log.fetch(log.offsets[-1], 1, IsolationLevel=0)), NotReached("no record"))
             log.epochs += [found[0]["PartitionLeaderEpoch"]] * len(batch["Records"])
         return True
+
+    def send_forbidden(self, log: TrackedLog, producer: Producer | None, chance: random.Random, **flaws: object) -> None:
+        self.expect_rejection("Produce", _produce(log, self.new_batch(chance, log, producer) | flaws, producer))
+
+    def expect_rejection(self, api: str, reply: Reply) -> None:
+        if not reply.error:
+            raise Difference(api, reply.request, "ErrorCode", "an error", 0)
+
+    def resend(self, log: TrackedLog, writer: Writer, batch: Batch, first: int) -> None:
+        if not (reply := writer.producer.send(log, batch)).error:
+            self.run.expect("Produce", reply.request, {"BaseOffset": log.offsets[first]}, {"BaseOffset": offset_of(reply)})
+
+    def write_uncommitted(self, node: int, partitions: Sequence[Partition]) -> None:
+        """The batches have the keys and sequence numbers of later ones, and the largest timestamp."""
+        chance, latest = self.run.random, {"Timestamp": self.first_timestamp + RECORD_AGE_MS}
+        for log in (one for one in self.logs if one.at in partitions):
+            producers = [one.producer.copy() for one in self.writers.values() if one.sent[log]]
+            for producer in [*producers, None]:
+                batch = self.new_batch(chance, log, producer, lambda: {"Key": self.new_key(0, chance), "Value": "uncommitted", **latest})
+                _produce(log, batch, producer, attempts=1, node=node, acks=1)
 
     def write(self, chance: random.Random) -> None:
         self.write_as(self.writer(chance), chance)
@@ -164,7 +141,7 @@ class LogClients(Clients):
 
     def write_invalid(self, chance: random.Random) -> None:
         flaw = chance.choice(({"Crc": 1}, {"LastOffsetDelta": 99}, {"Attributes": batches.CONTROL}))
-        self.send(log := chance.choice(self.logs), self.new_batch(chance, log) | flaw | {"Codec": "none"}, None)
+        self.send_forbidden(chance.choice(self.logs), None, chance, Codec="none", **flaw)
 
     def written(self, chance: random.Random) -> tuple[Writer, TrackedLog] | None:
         """Returns a producer, and a partition that must know its current epoch."""
@@ -175,11 +152,11 @@ class LogClients(Clients):
         if not (found := self.written(chance)):
             return
         writer, log = found
-        *earlier, last = [batch for batch, first in writer.sent[log][-self.RETRIED_BATCHES :] if first >= log.consumed]
-        self.send(log, last, writer.producer)
+        *earlier, last = [(batch, first) for batch, first in writer.sent[log][-self.RETRIED_BATCHES :] if first >= log.consumed]
+        self.resend(log, writer, *last)
         if earlier:
             try:
-                self.send(log, chance.choice(earlier), writer.producer)
+                self.resend(log, writer, *chance.choice(earlier))
             except Difference as difference:
                 if difference.found == Error.OUT_OF_ORDER_SEQUENCE_NUMBER.name and self.has_failed():
                     difference.circumstance = Circumstance.EARLIER_BATCH_REJECTED
@@ -188,22 +165,20 @@ class LogClients(Clients):
     def skip_sequence(self, chance: random.Random) -> None:
         if found := self.written(chance):
             writer, log = found
-            ahead = copy.copy(writer.producer)
-            ahead.sequences = ahead.sequences.copy()
-            ahead.batch(log)
-            self.send(log, self.new_batch(chance, log, ahead), ahead)
+            (ahead := writer.producer.copy()).batch(log)
+            self.send_forbidden(log, ahead, chance)
 
     def bump_epoch(self, chance: random.Random) -> None:
         if (writer := self.any_writer(chance)) and writer.bumps < EPOCH_BUMPS_MAX:
-            writer.stale, writer.bumps = copy.copy(writer.producer), writer.bumps + 1
+            writer.stale, writer.bumps = writer.producer.copy(), writer.bumps + 1
             writer.producer.bump_epoch()
             writer.sent.clear()
-            self.write_as(writer, chance)
+            for _ in range(chance.randint(1, 3)):
+                self.write_as(writer, chance)
 
     def write_in_old_epoch(self, chance: random.Random) -> None:
-        if (found := self.written(chance)) and (stale := copy.copy(found[0].stale)):
-            stale.sequences = stale.sequences.copy()
-            self.send(found[1], self.new_batch(chance, found[1], stale), stale)
+        if (found := self.written(chance)) and (stale := found[0].stale):
+            self.send_forbidden(found[1], stale.copy(), chance)
 
     def read(self, chance: random.Random) -> None:
         for log in self.logs:
@@ -211,19 +186,16 @@ class LogClients(Clients):
             self.compare_records(log, first, isolation=int(chance.random() < 0.8))
 
     def compare_records(self, log: TrackedLog, first: int, isolation: int) -> None:
-        def view() -> View:
-            ends, records = log.records(first, isolation)
-            numbers = {offset: number for number, offset in enumerate(log.offsets)}
-            return ends | {f"record {numbers.get(at, f'at offset {at}')}": summary(record) for at, record in records.items()}
-
-        self.run.compare("Fetch", f"read {log.at} from record {first}", view)
+        predicted = log.view_of(log.predicted(first, isolation, self.consumable(log)))
+        what = f"read {log.at} from record {first}"
+        self.run.compare("Fetch", what, lambda: log.view_of(log.records(first, isolation)), predicted=predicted)
 
     def look_up_time(self, chance: random.Random) -> None:
         log = chance.choice(self.logs)
         if log.consumed == log.deleted:  # otherwise the result may be a record that only one run has
             for _ in range(3):
                 timestamp = self.first_timestamp + int(chance.random() * RECORD_INTERVAL_MS * (len(log.offsets) + 5))
-                self._look_up(log, timestamp, chance.randrange(2))
+                self._look_up(log, chance.choice([timestamp, *log.timestamps[-3:]]), chance.randrange(2))
             if self.run.cluster.offers("ListOffsets", 7):
                 self._look_up(log, MAX_TIMESTAMP, 0, version=7)
 
@@ -289,11 +261,13 @@ class LogClients(Clients):
         return len(log.offsets)
 
     def consume(self, chance: random.Random) -> None:
-        self._consume(chance.choice(self.logs), chance)
+        for log in self.logs:
+            self._consume(log, chance)
 
     def _consume(self, log: TrackedLog, chance: random.Random) -> None:
         """A new replica knows only the producers that have a record left, so the others stop."""
-        log.consumed = chance.randint(log.consumed, self.consumable(log))
+        last = self.consumable(log)
+        log.consumed = max(log.consumed, chance.choice((last, last - 1, chance.randint(0, last))))
         for name in [name for name, one in self.writers.items() if one.last_written.get(log, log.consumed) < log.consumed]:
             self.retire(name)
 
@@ -307,15 +281,24 @@ class LogClients(Clients):
             log.deleted = log.consumed
 
     def delete_consumed(self) -> None:
+        """If all are consumed, the markers go too, and an absent replica ends before the start of the log."""
         for log in (one for one in self.logs if one.consumed > one.deleted):
+            if log.consumed == len(log.offsets):
+                log.start = offset_of(log.produce(batch_of({FILLER: ""}, BaseTimestamp=log.timestamps[-1]))) + 1
             log.delete_records(log.offset_at(log.consumed))
 
+    def expire_consumed(self) -> None:
+        """Retention may delete the segments whose records are all older than any that is still needed."""
+        needed = [timestamp for log in self.logs for timestamp in log.timestamps[log.consumed :]]
+        oldest = min([*needed, self.first_timestamp + RECORD_INTERVAL_MS * self._records])
+        retention_ms = int(time.time() * 1000) - oldest + RETENTION_MARGIN_MS * self.run.cluster.time_scale
+        self.run.configure_topic(self.partitions[0], {"retention.ms": retention_ms})
+        self.run.pause(RETENTION_PASS_S)
+        self.run.configure_topic(self.partitions[0], {"retention.ms": -1})
 
-def summary(record: Batch) -> str:
-    value = record["Value"]
-    if value and len(value) > 20:
-        value = f"{len(value)} bytes with the checksum {zlib.crc32(value.encode()):x}"
-    return f"{record['Key']}={value} at {record['Timestamp']}"
+
+def _produce(log: TrackedLog, batch: Batch, producer: Producer | None, **options: int) -> Reply:
+    return producer.send(log, batch, **options) if producer else log.produce(batch, None, None, **options)
 
 
 def _state_of(row: Mapping[str, Any], writer: Writer, log: TrackedLog) -> View:

@@ -7,18 +7,22 @@ from typing import ClassVar
 
 from ordeal.defects.finding import Circumstance
 from ordeal.kafka.differences import ABSENT
+from ordeal.kafka.versions import shown
 from ordeal.situations import choices
-from ordeal.situations.clients.logs import COMPACTED, FOLLOWER_FETCH
+from ordeal.situations.clients.logs import ABORT_MARKER, COMMIT_MARKER, COMPACTED, FOLLOWER_FETCH
+from ordeal.situations.cluster import Partition
 from ordeal.situations.outcomes import NotReached
-from ordeal.situations.search.operations.logs import OF_LOGS, TrackedLog, Writer, summary
+from ordeal.situations.search.operations.base import CLEANER_PASS_S, COMPACTION
+from ordeal.situations.search.operations.logs import OF_LOGS, Writer
+from ordeal.situations.search.operations.tracked_log import Contents, TrackedLog, summary
 from ordeal.situations.search.operations.transactions import TransactionClients
 from ordeal.situations.search.run import Difference, View
 
-COMPACTION = "a compaction"
-KEYS = "abc"
-HELD = {"min.compaction.lag.ms": 86_400_000}  # so that only a disturbance compacts
+KEYS = ("a", "A", "", "a" * 200, ABORT_MARKER, COMMIT_MARKER)  # a cleaner can confuse these with each other, with none or with markers
+KEYS_USED = 4
+DAY_MS = 86_400_000
+HELD = {"min.compaction.lag.ms": DAY_MS}  # so that only a disturbance compacts
 PASSES = 2  # the first one leaves tombstones and markers
-BLOCKED_PASS_S = 0.5  # the cleaner's interval, twice and more
 
 
 class TableClients(TransactionClients):
@@ -28,13 +32,17 @@ class TableClients(TransactionClients):
     }  # fmt: skip
     CHECKS = ("read", "retry", "look_up_epoch", "describe_producers", "skip_sequence", "end", "read")
     DISTURBANCES = (*OF_LOGS, COMPACTION)
-    PARTITIONS = 1
     SETTINGS: ClassVar[Mapping[str, object]] = {key: value for key, value in COMPACTED.items() if key != "segment.ms"} | HELD
+    IS_COMPACTED = True
     TOMBSTONES = 9
     RETRIED_BATCHES = 1  # compaction retains only the last batch of a producer
 
+    def create_partitions(self) -> list[Partition]:
+        self._keys, self._retains_tombstones = self.style.sample(KEYS, KEYS_USED), self.style.random() < 0.25
+        return self.run.topic(1, {**self.SETTINGS, **({"delete.retention.ms": DAY_MS} if self._retains_tombstones else {})})
+
     def new_key(self, number: int, chance: random.Random) -> str:
-        return chance.choice(KEYS)
+        return chance.choice(self._keys)
 
     def any_writer(self, chance: random.Random) -> Writer | None:
         idempotent = [writer for name, writer in self.writers.items() if name not in self.transactional]
@@ -48,19 +56,25 @@ class TableClients(TransactionClients):
                 log.compact()
             else:  # nothing shows the progress before an open transaction
                 log.fill()
-                self.run.pause(BLOCKED_PASS_S)
+                self.run.pause(CLEANER_PASS_S)
         self.run.configure_topic(log.at, {"segment.ms": choices.value_of(self.run.shape, "segment.ms"), **HELD})
 
     def compare_records(self, log: TrackedLog, first: int, isolation: int) -> None:
-        def view(node: int = 0) -> View:
-            ends, records = log.records(first, isolation=1, node=node)
+        def table(contents: Contents) -> View:
+            ends, records = contents
             last = {record["Key"]: (offset, record) for offset, record in sorted(records.items())}
-            present = {key: pair for key, pair in last.items() if pair[1]["Value"] is not None}
-            return ends | {f"key {key}": f"{summary(record)}, record {log.position(at)}" for key, (at, record) in present.items()}
+            present = {key: pair for key, pair in last.items() if pair[1]["Value"] is not None or self._retains_tombstones}
+            return {f"key {shown(key)}": f"{summary(record)}, record {log.position(at)}" for key, (at, record) in present.items()} | ends
 
+        def view(node: int = 0) -> View:
+            return table(log.records(first, isolation=1, node=node))
+
+        predicted = table(log.predicted(first, 1, self.consumable(log)))
         try:
-            self.run.compare("Fetch", f"read the table in {log.at} from record {first}", view)
+            self.run.compare("Fetch", f"read the table in {log.at} from record {first}", view, predicted=predicted)
         except Difference as difference:
+            if difference.field.removeprefix("key ") in (ABORT_MARKER, COMMIT_MARKER):
+                difference.what += ", where a key equals that of a transaction marker"
             if self.has_failed() and self.run.cluster.version("Fetch") >= FOLLOWER_FETCH:
                 with self.run.uncompared(), contextlib.suppress(NotReached):  # the difference is reported in any case
                     roles = self.run.cluster.roles(log.at)

@@ -5,14 +5,19 @@ import random
 from collections.abc import Mapping, Sequence
 from typing import ClassVar
 
+from ordeal.defects.finding import Circumstance
+from ordeal.kafka.error_codes import Error
 from ordeal.situations.clients.groups import Group
+from ordeal.situations.clients.logs import Log
 from ordeal.situations.clients.producers import Transactional
-from ordeal.situations.cluster import Cluster, only
+from ordeal.situations.cluster import Cluster, Partition, only
+from ordeal.situations.disturbances import REPLICAS
 from ordeal.situations.episode import Coordinator
 from ordeal.situations.outcomes import NotReached
-from ordeal.situations.search.operations.base import OF_TRANSACTION, RELOAD, fetch_offsets, offset_fields
-from ordeal.situations.search.operations.logs import DELETION, OF_LOGS, LogClients, TrackedLog, Writer
-from ordeal.situations.search.run import Run
+from ordeal.situations.search.operations.base import COMPACTION, OF_TRANSACTION, RELOAD, delete_offset, fetch_offsets, offset_fields
+from ordeal.situations.search.operations.logs import DELETION, OF_LOGS, RETENTION, LogClients, Writer
+from ordeal.situations.search.operations.tracked_log import TrackedLog
+from ordeal.situations.search.run import Difference, Run, View
 
 TIMEOUTS_MS = (400_000, 600_000)  # longer than any run, and below Kafka's default limit
 
@@ -23,7 +28,6 @@ class TransactionalWriter(Writer):
     def __init__(self, producer: Transactional):
         super().__init__(producer)
         self.is_open = False
-        self.fenced: Transactional | None = None  # in an epoch before the latest InitProducerId
         self.ended: tuple[Transactional, bool, list[TrackedLog]] | None = None  # just before its last EndTxn, if it can be repeated
 
 
@@ -32,16 +36,19 @@ class TransactionClients(LogClients):
         "write_in_transaction": 10, "stage_offsets": 3, "end": 6, "repeat_end": 2, "write_after_end": 1, "replace": 1.5, "bump": 1,
         "act_as_zombie": 2, "retry": 1, "skip_sequence": 0.5, "write_plain": 1, "commit_offsets": 1, "fetch_offsets": 2, "read": 3,
         "describe_transactions": 2, "describe_producers": 1, "look_up_ends": 1, "consume": 0.7, "delete_records": 0.5,
+        "fence": 1.5, "write_to_deleted_topic": 0.5, "list_transactions": 0.5, "delete_offsets": 0.7,
     }  # fmt: skip
     CHECKS: ClassVar[Sequence[str]] = (
         "describe_transactions", "read", "fetch_offsets", "repeat_end", "act_as_zombie", "describe_producers", "retry", "end", "read",
     )  # fmt: skip
-    DISTURBANCES: ClassVar[Sequence[str]] = (*OF_LOGS, DELETION, RELOAD)
+    DISTURBANCES: ClassVar[Sequence[str]] = (*OF_LOGS, DELETION, RETENTION, RELOAD, COMPACTION)
+    ONLY_ON_REFERENCE: ClassVar[Sequence[str]] = ("write_to_deleted_topic",)  # Apache Kafka logs its marker as it does in KAFKA-20734
     PARTITIONS = 2
 
     def __init__(self, run: Run, first_timestamp: int):
         super().__init__(run, first_timestamp)
         self.transactional: dict[str, TransactionalWriter] = {}
+        self._zombies: list[Transactional] = []  # in an epoch before the latest InitProducerId of their id
 
     @classmethod
     def need(cls, cluster: Cluster) -> None:
@@ -61,6 +68,8 @@ class TransactionClients(LogClients):
     def _initialize(self, name: str, chance: random.Random) -> TransactionalWriter:
         if (coordinator := Coordinator(f"{self.run.name}.{name}", OF_TRANSACTION)) not in self.coordinators:
             self.coordinators.append(coordinator)
+            with self.run.uncompared():
+                self.await_leaders()
         writer = TransactionalWriter(Transactional(self.run, name, chance.choice(TIMEOUTS_MS)))
         self.writers[name] = self.transactional[name] = writer
         return writer
@@ -92,6 +101,11 @@ class TransactionClients(LogClients):
     def _end(self, writer: TransactionalWriter, commit: bool) -> None:
         writer.ended = writer.producer.zombie(), commit, [log for log in self.logs if writer.sent[log]]
         writer.producer.end(commit).ok()
+        self._settle(writer, commit)
+
+    def _settle(self, writer: TransactionalWriter, is_committed: bool) -> None:
+        for log, sent in writer.sent.items() if not is_committed else ():
+            log.aborted.update(number for batch, first in sent for number in range(first, first + len(batch["Records"])))
         writer.is_open = False
         writer.sent.clear()
         self._await_markers(writer)
@@ -106,7 +120,7 @@ class TransactionClients(LogClients):
             with self.run.uncompared():
                 return {"completion of the transaction": self.run.soon(lambda: not state().startswith("Prepare"))}
 
-        if not all(self.run.compare("DescribeTransactions", "wait for the markers", view, is_read=False).values()):
+        if not all(self.run.compare("DescribeTransactions", "wait for the markers", view, waits=0).values()):
             raise NotReached("a transaction did not complete in time")
 
     def repeat_end(self, chance: random.Random) -> None:
@@ -117,31 +131,78 @@ class TransactionClients(LogClients):
     def write_after_end(self, chance: random.Random) -> None:
         if (writer := self._existing(chance)) and writer.ended and writer.ended[2]:
             late, log = writer.ended[0].zombie(), chance.choice(writer.ended[2])
-            self.send(log, self.new_batch(chance, log, late), late)
+            try:
+                self.send_forbidden(log, late, chance)
+            except Difference as difference:
+                if not difference.found and self.run.transaction_version == 1:
+                    difference.rule, difference.circumstance = "hanging-transaction", Circumstance.WRITE_AFTER_MARKER
+                raise
 
     def replace(self, chance: random.Random) -> None:
         """Another instance takes the transactional id, which aborts an open transaction."""
         if self.transactional:
             old = self.transactional[name := chance.choice(sorted(self.transactional))]
-            self._initialize(name, chance).fenced = old.producer.zombie()
+            self._initialize(name, chance)
+            self._zombies.append(old.producer.zombie())
+            self._settle(old, is_committed=False)
+
+    def fence(self, chance: random.Random) -> None:
+        """Another instance sends one InitProducerId during a transaction, and does not retry it."""
+        if not (names := [name for name, one in self.transactional.items() if one.is_open]):
+            return
+        del self.writers[name := chance.choice(names)]
+        coordinator = (old := self.transactional.pop(name)).producer.coordinator
+        request = {"TransactionalId": coordinator.key, "TransactionTimeoutMs": TIMEOUTS_MS[0]}
+        self._await_markers(old)  # and for a coordinator that has loaded its state
+        with self.run.uncompared(is_shown=True):
+            reply = self.run.call(coordinator, "InitProducerId", request, f"another instance initializes {coordinator.key}", attempts=1)
+        if reply.error not in (Error.NONE, Error.CONCURRENT_TRANSACTIONS):
+            raise NotReached(str(reply))
+        self._zombies.append(old.producer.zombie())
+        self._settle(old, is_committed=False)
+        self.act_as_zombie(chance)
 
     def bump(self, chance: random.Random) -> None:
         """The producer recovers from an error with a new epoch (KIP-360), and may lose the response."""
         if (writer := self._existing(chance)) and not writer.is_open:
-            writer.fenced, writer.ended = writer.producer.zombie(), None
+            self._zombies.append(writer.producer.zombie())
+            writer.ended = None
             writer.producer.reinitialize().ok()
 
     def act_as_zombie(self, chance: random.Random) -> None:
-        if not (writer := self._existing(chance)) or not writer.fenced:
+        if not self._zombies:
             return
-        zombie, log = writer.fenced.zombie(), chance.choice(self.logs)
-        match chance.randrange(3):
-            case 0:
-                self.send(log, self.new_batch(chance, log, zombie), zombie)
-            case 1:
-                zombie.stage(self.group, 1)
-            case _:
-                zombie.end(commit=True)
+        zombie = chance.choice([*self._zombies[-2:], self._zombies[-1]]).zombie()
+        self.send_forbidden(chance.choice(self.logs), zombie.copy(), chance)
+        if chance.random() < 0.5:
+            self.expect_rejection("TxnOffsetCommit", zombie.stage(self.group, 1))
+        self.expect_rejection("EndTxn", zombie.end(commit=True))
+
+    def write_to_deleted_topic(self, chance: random.Random) -> None:
+        """The transaction must complete without the marker of that partition."""
+        run, name = self.run, f"{self.run.name}.deleted{len(self.run.views)}"
+        self._begin(writer := self._writer(chance))
+        with run.uncompared(is_shown=True):
+            run.create_topic([run.cluster.nodes[:REPLICAS]], {}, name)
+            writer.producer.write(Log(run, Partition(name, 0), is_empty=True))
+        run.delete_topic(name)
+
+    def list_transactions(self, chance: random.Random) -> None:
+        for name, writer in self.transactional.items():
+            self._expect_listing(name, writer, chance.choice(([], ["Ongoing"])))
+
+    def _expect_listing(self, name: str, writer: TransactionalWriter, states: list[str]) -> None:
+        def view() -> View:
+            request = {"StateFilters": states, "ProducerIdFilters": [writer.producer.id]}
+            listed = self.run.call(writer.producer.coordinator, "ListTransactions", request, f"list the transaction of {name}").ok()
+            return {"ongoing": [row["TransactionState"] == "Ongoing" for row in listed["TransactionStates"]]}
+
+        predicted = {"ongoing": [writer.is_open] if writer.is_open or not states else []}
+        self.run.compare("ListTransactions", f"list the transaction of {name}", view, predicted=predicted)
+
+    def delete_offsets(self, chance: random.Random) -> None:
+        if "group" in vars(self):
+            delete_offset(self.group, chance)
 
     def commit_offsets(self, chance: random.Random) -> None:
         self.group.call("OffsetCommit", "commit offsets", offset_fields(self.group, chance))
