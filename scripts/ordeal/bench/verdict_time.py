@@ -69,7 +69,8 @@ def _trial(run: Path, options: list[str]) -> Row:
         raise OrdealError(f"a trial exited with code {process.returncode} and no verdict", detail="".join(output))
     verdict, phases = json.loads((run / "verdict.json").read_bytes()), json.loads((run / "trial.json").read_bytes())["phases"]
     events = {event["event"]: event["t"] for event in Tail(run / "faults.jsonl").read()}
-    times = (began_ns, phases["drive"], events["plan.start"], phases["heal"], phases["drain"], events["nemesis.stop"], ended_ns)
+    started_ns = min(phases["drive"], events["plan.start"])  # the search runs before the workload
+    times = (began_ns, started_ns, events["plan.start"], phases["heal"], phases["drain"], events["nemesis.stop"], ended_ns)
     covered, counts = verdict.get("app_steps") or verdict.get("situations", []), verdict["counts"]
     return {
         "verdict": OUTCOME_WORDS[process.returncode],

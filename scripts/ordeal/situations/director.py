@@ -55,7 +55,8 @@ class Director:
         self._topics = (f"{wire.TOPIC}.{number}" for number in itertools.count(1))
         self._is_faulting = self._is_healed = self._keeps_topics = False
         self._threads: list[threading.Thread] = []
-        self._recovered = threading.Event()
+        self._recovered, self._workload_began = threading.Event(), threading.Event()
+        self.is_searching_alone = False  # the workload has not begun, and is to wait
         self._error: Exception | None = None
 
     def start(
@@ -71,8 +72,13 @@ class Director:
         if not self._cluster.guest_prefix:
             self.has_rounds_left, composed_rounds = True, ComposedRounds(injector, self._cluster, self._seed, servers)
             self._generations.start(search, min(len(self._schedule) or math.inf, len(composed_rounds.available)), searches_first)
+            self.is_searching_alone = bool(self._pursuits) and self._generations.is_due(0)
             self._threads.append(self._thread(self._inject, composed_rounds, rounds))
         self._threads += [self._thread(self._pursue, pursuit) for pursuit in self._pursuits]
+
+    def begin_workload(self) -> None:
+        """The episodes and the rounds wait for this."""
+        self._workload_began.set()
 
     def stop_faults(self) -> bool:
         """Returns true once every fault is healed."""
@@ -98,7 +104,7 @@ class Director:
         self._cluster.faults_over.set()
         self._cluster.close()
         self._recovered.set()
-        self._generations.close()
+        self._workload_began.set()
 
     def check(self) -> None:
         """Raises an error that has ended a thread."""
@@ -120,7 +126,7 @@ class Director:
         return thread
 
     def _pursue(self, pursuit: Pursuit) -> None:
-        self._generations.await_first()
+        self._workload_began.wait()
         during_faults = self._thread(pursuit.run_during_faults, self._await_new_feature)
         self._recovered.wait()
         pursuit.run_after_faults(during_faults.join)
@@ -144,8 +150,7 @@ class Director:
             else:
                 for text in itertools.cycle(self._schedule):
                     self._run_listed(rounds, text)
-        self.has_rounds_left = False
-        self._generations.close()
+        self.has_rounds_left = self.is_searching_alone = False
 
     def _run_listed(self, rounds: ComposedRounds, text: str) -> Counter[str]:
         """Returns the findings of one round. It has a new topic, so it does the same in any schedule, and hides nothing from the next."""
@@ -193,6 +198,8 @@ class Director:
             with self._walking(walk), contextlib.ExitStack() as healing:
                 healing.callback(rounds.injector.await_heals)
                 self._run_search(rounds)
+                self.is_searching_alone = False
+                self._workload_began.wait()
                 rounds.wait(calm_s)
                 for name in names:
                     self._run_search(rounds)
@@ -206,7 +213,7 @@ class Director:
             return
 
         def stopped(verb: str, nodes: Sequence[int]) -> contextlib.AbstractContextManager[None]:
-            rounds.wait_until(lambda: self.is_workload_ready or self._cluster.faults_over.is_set(), math.inf)
+            rounds.wait_until(lambda: self.is_searching_alone or self.is_workload_ready or self._cluster.faults_over.is_set(), math.inf)
             return rounds.stopped(verb, nodes)
 
         self.round = "of the search"

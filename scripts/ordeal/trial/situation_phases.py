@@ -31,7 +31,7 @@ from ordeal.terminal import Terminal, count
 from ordeal.testbed import dialer_process, nemesis
 
 FINISH_S = 120
-SEARCH_FROM_S = 60  # in a shorter trial, a generation would leave the rounds too little time
+SEARCH_FROM_S = 90  # in a shorter trial, a generation would leave the rounds too little time
 RESTARTS_MAX = 10  # of brokers that have crashed
 VOLUMES_FROM_BYTES = 10 * 2**30  # of free space; a smaller volume has too few inodes for the topics of a long trial
 STATUS_S = 1.5  # the clients report their totals more often than this
@@ -60,6 +60,14 @@ def awaited_rounds(spec: Spec, time_scale: int) -> int:
     return (len(spec.rounds) or unlisted) if spec.awaits_rounds else 0
 
 
+def searches_first(target: Target) -> bool:
+    """Whether a generation of the search runs before the first round."""
+    spec = target.spec
+    is_short = not spec.awaits_rounds and spec.time_s < SEARCH_FROM_S * target.patience**0.5
+    is_selected = bool(spec.situations) and not catalog.select(spec.situations).keys().isdisjoint(catalog.AREAS["search"])
+    return target.controlled and is_selected and (bool(spec.required_situations) or not is_short)
+
+
 class SituationPhases:
     def __init__(self, target: Target, run: Path, monitor: Monitor, terminal: Terminal):
         self._target, self._monitor, self._terminal = target, monitor, terminal
@@ -71,20 +79,28 @@ class SituationPhases:
         self._acknowledged, self._served_s = 0, 0.0
         self._injector = faults.Injector(monitor.nemesis, target.spec.faults)
         self._crashed: list[int] = []
+        self._probes: probes.Probes | None = None
+        self._has_workload = False
         with contextlib.ExitStack() as resources:
             self._cluster = self._connect(run, resources)
             self.pace = self._cluster.pace
             self.pace.start(run)
             resources.callback(self.pace.close)
-            self._probes = self._start_probes()
             spec = target.spec
             self._director = Director(self._cluster, self.journal, spec.seed, spec.rounds, spec.sought_finding * spec.minimizes_round)
             resources.callback(self._director.close)
-            is_short = not spec.awaits_rounds and spec.time_s < SEARCH_FROM_S * target.patience**0.5
-            searches_first = bool(spec.required_situations) or not is_short
-            self._director.start(self._situations, self._injector, target.servers(), self.rounds_awaited, searches_first)
+            self._director.start(self._situations, self._injector, target.servers(), self.rounds_awaited, searches_first(target))
             self._resources = resources.pop_all()
         monitor.observers.append(self)
+
+    def await_search(self) -> None:
+        """A generation that precedes the episodes gets the machine to itself. Beside the workload, it takes over twice as long."""
+        self._monitor.wait_for(lambda: not self._director.is_searching_alone, math.inf, "search", "running generated cases")
+
+    def begin_workload(self) -> None:
+        self._began = self._ticked = self._progressed = time.monotonic()
+        self._has_workload, self._probes = True, self._start_probes()
+        self._director.begin_workload()
 
     def _connect(self, run: Path, resources: contextlib.ExitStack) -> Cluster:
         target = self._target
@@ -138,6 +154,8 @@ class SituationPhases:
     def tick(self) -> None:
         self._director.check()
         self._restart_crashed()
+        if not self._has_workload:
+            return
         self._director.is_workload_ready = self._is_workload_ready()
         if self._probes:
             self._probes.poll()

@@ -39,7 +39,7 @@ from ordeal.trial import availability, document, effective, failfast, machines, 
 from ordeal.trial.app_copies import Copies
 from ordeal.trial.client_hosts import ORDERS, ClientHosts
 from ordeal.trial.harness_verdict import NO_RECOVERY
-from ordeal.trial.situation_phases import SituationPhases, setup_of_rounds, supported_faults
+from ordeal.trial.situation_phases import SituationPhases, searches_first, setup_of_rounds, supported_faults
 from ordeal.trial.until_checked import UntilChecked
 
 TICK_S = 0.2
@@ -269,16 +269,27 @@ class Trial:
         whose = "its" if self.target.controlled else "the watcher's"
         return OrdealError(f"broker n{node} {problem}", f"{whose} log: {paths.shown(log)}", detail=last_lines(log))
 
+    def _search(self) -> float:
+        """Returns the time that it took."""
+        began = time.monotonic()
+        self._start_plan()
+        assert self._situations
+        self._situations.await_search()
+        return time.monotonic() - began
+
     def _drive(self) -> None:
         s, live = self.spec, self.monitor.live
+        searched_s = self._search() if searches_first(self.target) else 0
         self.phases["drive"] = time.monotonic_ns()
         self.clients.start()
         self.read_back = self.clients.read_settings()
         if "unread" in self.read_back:
             self.terminal.line(f"  not tested: {effective.untold(s, self.read_back)[0]}")
         script = self._start_script() if s.script else None
-        if not script:
+        if not script and not self._situations:
             self._start_plan()
+        if self._situations:
+            self._situations.begin_workload()
         began = time.monotonic()
         check = self._live_check = failfast.Watch(s, self.folder) if s.fail_fast else None
         goal = None if s.until_checked is None else UntilChecked(s, self.folder, self.monitor, self.clients)
@@ -286,7 +297,7 @@ class Trial:
             document.write(self)  # samples are checked by the settings that were read back
 
         def deadline() -> float:
-            return began + s.time_s + (self.app.steps.extra_s if self.app and self.app.steps else 0)
+            return began + max(s.time_s - searched_s, s.time_s / 2) + (self.app.steps.extra_s if self.app and self.app.steps else 0)
 
         def has_time(now: float) -> bool:
             extended = any(injector.extends_trial() for injector in self.target.injectors)

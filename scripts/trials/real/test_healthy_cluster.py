@@ -143,6 +143,7 @@ def test_the_last_episode_does_not_wait_for_an_earlier_one_but_the_end_does(buil
         cluster.guest_prefix = "guest."
         director = Director(cluster, journal := Journal(tmp_path, {}), 1)
         director.start(["retried-commit"], faults.Injector(None, ()), [])
+        director.begin_workload()
         began.wait()
         director.stop_faults()
         director.begin_last_checks(healthy=True)
@@ -169,6 +170,7 @@ def test_an_episodes_own_exception_is_a_harness_failure(built, tmp_path, monkeyp
         cluster.guest_prefix = "guest."
         director = Director(cluster, Journal(tmp_path, {}), 1)
         director.start(["retried-commit"], faults.Injector(None, ()), [])
+        director.begin_workload()
         with pytest.raises(OrdealError, match="IndexError") as raised:
             episode.Episode(cluster, "wait", 1).until(director.has_ended, TimeoutError())
         assert raised.value.code == HARNESS
