@@ -28,6 +28,13 @@ env::Task<Status> start_with_batch(ReplicaPtr replica, wire::FetchResponse::Part
   co_return co_await replica->raise_log_start(data.log_start_offset);
 }
 
+// Whether the records below `end` may differ from those that the leader has deleted. It cannot compare them, but they
+// would determine this replica's producer state and open transactions.
+bool may_diverge_unseen(Replica& replica, Offset end, Offset leader_log_start, LeaderEpoch leader_epoch) {
+  const Offset verified = std::max(replica.ends().start, replica.partition().high_watermark());
+  return end == leader_log_start && verified < end && replica.last_record_epoch() != leader_epoch;
+}
+
 }  // namespace
 
 ReplicaFetcher::ReplicaFetcher(ReplicaContext& context, Wiring wiring)
@@ -296,6 +303,10 @@ bool ReplicaFetcher::take(const Asked& asked, const wire::FetchResponse::Partiti
   }
   const auto entry = followed_.find(key_of(replica));
   if (entry != followed_.end()) entry->second.common_epoch = kNoEpoch;
+  if (may_diverge_unseen(replica, asked.offset, data.log_start_offset, asked.epoch)) {
+    repair(repairs, asked.replica, replica.start_over_at(data.log_start_offset, asked.epoch, asked.offset));
+    return false;
+  }
   if (const Purges purges{data.snapshot_id.end_offset, data.snapshot_id.epoch};
       entry != followed_.end() && purges.overtook(asked.offset, entry->second.purges) &&
       !context_.switches.active(mutation::Bug::compact_follower_misses_purge)) {
@@ -352,7 +363,8 @@ void ReplicaFetcher::mend(const Asked& asked, const wire::FetchResponse::Partiti
     case Repair::cut:
       if (const auto entry = followed_.find(key_of(replica)); entry != followed_.end()) entry->second.pause = {};
       // After a loss of committed records, the logs can diverge below this one's start.
-      if (leader.end < replica.ends().start)
+      if (leader.end < replica.ends().start ||
+          may_diverge_unseen(replica, leader.end, data.log_start_offset, asked.epoch))
         return repair(repairs, asked.replica, replica.start_over_at(leader.end, asked.epoch, asked.offset));
       return repair(repairs, asked.replica, replica.truncate_diverging(leader, asked.epoch, asked.offset));
     case Repair::start_over:

@@ -19,7 +19,7 @@ from ordeal.kafka.primitives import Malformed
 from ordeal.pace import Pace
 from ordeal.situations import catalog, choices
 from ordeal.situations.clients.producers import Producer
-from ordeal.situations.cluster import Partition
+from ordeal.situations.cluster import Partition, Roles
 from ordeal.situations.episode import Coordinator
 from ordeal.situations.journal import FILE, Journal, read_events
 from ordeal.situations.outcomes import Violation
@@ -29,6 +29,7 @@ from ordeal.situations.search.operations.administration import is_lost_credentia
 from ordeal.situations.search.operations.logs import DELETION, RETENTION
 from ordeal.situations.search.operations.sessions import SessionClients
 from ordeal.situations.search.operations.tracked_log import MAX_TIMESTAMP, TrackedLog
+from ordeal.situations.search.player import is_former_leaders
 from ordeal.situations.search.run import Difference, Run
 from ordeal.trial import situation_verdict
 
@@ -117,6 +118,19 @@ def test_a_deleted_record_explains_only_the_lookups_that_it_can_change(timestamp
 def test_a_deletion_explains_only_a_missing_credential_of_its_mechanism(expected, found, deleted, is_explained):
     difference = Difference("DescribeUserScramCredentials", "describe", "a", expected, found)
     assert is_lost_credential(difference, Counter({f"deletion of {deleted}": 1})) == is_explained
+
+
+@pytest.mark.parametrize(("start", "is_hidden"), [(4, False), (5, True), (6, True), (7, False)])
+def test_only_a_log_start_in_or_right_after_the_uncommitted_records_hides_them(start, is_hidden):
+    assert TrackedLog.hides_divergence(SimpleNamespace(uncommitted=[4, 5], start=start)) == is_hidden
+
+
+@pytest.mark.parametrize(
+    ("violated", "leader", "isr", "is_explained"),
+    [("lost-write", 1, [1, 2], True), ("lost-write", 2, [2], False), ("stalled", 2, [2, 3], True), ("stalled", 1, [1, 2], False)],
+)
+def test_a_former_leader_explains_only_its_own_responses_and_its_own_stall(violated, leader, isr, is_explained):
+    assert is_former_leaders(violated, 1, Roles(leader, isr=isr)) == is_explained
 
 
 @pytest.mark.parametrize("clients", [clients for clients, _ in SUBJECTS.values()])

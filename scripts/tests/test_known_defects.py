@@ -33,6 +33,7 @@ CASES = {
     "compaction-divergence": (violation("wrong-table", Circumstance.REPLICA_WAS_ABSENT), [], "", ""),
     "compacted-epoch": (violation("wrong-lookup", Circumstance.END_IN_COMPACTED_EPOCH), [], "", ""),
     "deleted-timestamp": (violation("wrong-lookup", Circumstance.DELETED_RECORD_COUNTED), [], "", ""),
+    "deleted-divergence": (violation("hanging-transaction", Circumstance.DIVERGED_BELOW_START), [], "2.0.0", ""),
     "lost-credential": (violation("changed-response", Circumstance.CREDENTIAL_LOST), [], "3.4.1", ""),
     "repeated-marker": (violation("lost-commit", Circumstance.MARKER_REPEATED), [], "", ""),
     "KAFKA-14402": (violation("hanging-transaction", Circumstance.WRITE_AFTER_MARKER), [], "", "3.5.2"),

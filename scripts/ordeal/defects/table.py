@@ -167,6 +167,16 @@ _DEFECTS = (
         "the largest timestamp that is returned belongs to a deleted record, or nothing is found for a time that a deleted record reaches",
     ),
     Defect(
+        "deleted-divergence",
+        "a former leader truncates only to its successor's log start offset, and keeps the producer state of its uncommitted records",
+        "2.0.1", "", ("durable", "idempotent", "exactly-once"),
+        ("hanging-transaction", "lost-write", "aborted-transaction-read", "zombie-write", "duplicate", "broken-sequence",
+         "forgotten-producer", "wrong-lookup", "changed-response", "stalled"),
+        _observed(Circumstance.DIVERGED_BELOW_START),
+        "in a generated case, the log start offset moved into or to the end of an isolated leader's uncommitted records of that "
+        "partition; that broker leads again, or for a stall is out of sync",
+    ),
+    Defect(
         "lost-credential",
         "SCRAM credentials are lost if they are added together with the deletion of their mechanism's last credential",
         "3.5.0", "", (),

@@ -25,7 +25,7 @@ TIME_S, ROUNDS, COMPOSED_SHARE = 180, 60, 0.75
 WORKLOAD = {"name": "log", "rate": 50, "producers": 2, "consumers": 1}  # it leaves the CPUs to the situations
 JAVA_CLIENTS = ("3.4.1", "3.9.1", "")  # the last is the newest
 OF_CLIENTS = ("--client", "--client-version", "--librdkafka", "--workload", "--group-protocol", "--compression")
-FAVORED_AREAS = ("transactions", "offsets", "membership", "share-groups")
+FAVORED_AREAS = ("transactions", "offsets", "membership", "share-groups", "search")
 AREAS_OF_LOGS = ("readers", "idempotence", "cleanup", "transactions", "share-groups")
 FAULT_WEIGHTS = {
     "hold-records": 5,

@@ -197,8 +197,9 @@ class Director:
         try:
             with self._walking(walk), contextlib.ExitStack() as healing:
                 healing.callback(rounds.injector.await_heals)
-                self._run_search(rounds)
-                self.is_searching_alone = False
+                if self.is_searching_alone:
+                    self._run_search(rounds)
+                    self.is_searching_alone = False
                 self._workload_began.wait()
                 rounds.wait(calm_s)
                 for name in names:

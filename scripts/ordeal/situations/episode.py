@@ -130,6 +130,10 @@ class Episode:
         steps = list(map(str, self.steps.copy()))
         return Finding(*facts, {str(at): violation.offsets for at in partitions}, responders, prefix=f"{self.name}.", steps=steps)
 
+    def focus_on(self, at: Partition) -> None:
+        """A violation is about this partition, until the next request."""
+        self._destination = at
+
     def note(self, step: str | Exchange) -> None:
         if not self.steps or self.steps[-1] != step:
             self.steps.append(step)
@@ -364,6 +368,7 @@ class Episode:
 
     def make_leader(self, of: Partition | Coordinator, candidates: Sequence[int]) -> None:
         at, cluster = self.partition_of(of), self.cluster
+        self.focus_on(at)
 
         def leads() -> bool:
             roles = cluster.roles(at)

@@ -37,7 +37,7 @@ from ordeal.terminal import Terminal, clock, count, seconds
 from ordeal.testbed.nemesis import Pending, Refused
 from ordeal.trial import availability, document, effective, failfast, machines, preflight, situation_options, testbeds, verdict, warnings
 from ordeal.trial.app_copies import Copies
-from ordeal.trial.client_hosts import ORDERS, ClientHosts
+from ordeal.trial.client_hosts import ORDERS, ClientHosts, unread
 from ordeal.trial.harness_verdict import NO_RECOVERY
 from ordeal.trial.situation_phases import SituationPhases, searches_first, setup_of_rounds, supported_faults
 from ordeal.trial.until_checked import UntilChecked
@@ -277,12 +277,21 @@ class Trial:
         self._situations.await_search()
         return time.monotonic() - began
 
+    def _start_clients(self) -> dict[str, Any]:
+        """Returns the cluster's settings."""
+        try:
+            self.clients.start()
+            return self.clients.read_settings()
+        except OrdealError as error:
+            if not (self._situations and (self._situations.journal.alarm or self.monitor.crashes)):
+                raise
+            return unread(error.message)  # the search has found a bug, which may have broken the cluster
+
     def _drive(self) -> None:
         s, live = self.spec, self.monitor.live
         searched_s = self._search() if searches_first(self.target) else 0
         self.phases["drive"] = time.monotonic_ns()
-        self.clients.start()
-        self.read_back = self.clients.read_settings()
+        self.read_back = self._start_clients()
         if "unread" in self.read_back:
             self.terminal.line(f"  not tested: {effective.untold(s, self.read_back)[0]}")
         script = self._start_script() if s.script else None

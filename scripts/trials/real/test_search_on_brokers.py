@@ -25,8 +25,9 @@ from ordeal.situations.search.examination import Examination
 from ordeal.situations.search.generation import Generation
 from ordeal.situations.search.lockstep import Lockstep
 from ordeal.situations.search.operations import groups
+from ordeal.situations.search.operations import logs as logs_operations
 from ordeal.situations.search.operations.base import COMPACTION
-from ordeal.situations.search.operations.logs import RECORD_AGE_MS
+from ordeal.situations.search.operations.transactions import TransactionClients
 from ordeal.situations.search.player import Failure, Players
 from ordeal.situations.search.restarts import Restart
 from ordeal.situations.settings import REQUIRED
@@ -59,7 +60,7 @@ def events_of_generation(directory, subjects, mutation="", nodes=3):
 
 def case_of(subject, verbs, shape=None, restart=Restart.KILL):
     steps = tuple(Step(verb, seed) for seed, verb in enumerate(verbs))
-    return Case(subject, steps, shape or {}, restart, 2, 1, int(time.time() * 1000) - RECORD_AGE_MS)
+    return Case(subject, steps, shape or {}, restart, 2, 1, int(time.time() * 1000) - logs_operations.RECORD_AGE_MS)
 
 
 def examined(cluster, stopped, case):
@@ -98,11 +99,17 @@ def test_a_bug_that_needs_no_disturbance_breaks_a_prediction(built):
     assert failure.finding.property == "broken-sequence" and failure.case.phrases() == ["with these operations: write, skip sequence"]
 
 
-def test_an_isolated_leader_accepts_writes_that_it_later_truncates(built):
-    case = case_of("generated-log", ["write", STOP, "write", START, "retry", "read", "look_up_time"], restart=Restart.ISOLATION)
+def test_an_isolated_leader_forgets_its_uncommitted_writes_even_if_its_successor_has_deleted_their_offsets(built, monkeypatch):
+    """The commit marker is deleted too, so the former leader must not keep the transaction open."""
+    monkeypatch.setattr(TransactionClients, "PARTITIONS", 1)
+    monkeypatch.setattr(TransactionClients, "consume", lambda self, _: setattr(self.logs[0], "consumed", len(self.logs[0].offsets)))
+    monkeypatch.setattr(logs_operations, "BATCH_SIZES", [{1: 1}])
+    verbs = ["write_in_transaction", STOP, "end", "consume", logs_operations.DELETION, START, "write_plain", "look_up_ends", "read"]
+    case = case_of("generated-transactions", verbs, restart=Restart.ISOLATION)
     with restartable_cluster() as (cluster, stopped):
         (generation := Generation(players := Players(cluster), stopped, victim=1)).allow(600)
-        assert (plain := generation.plain(case)).play_plainly() is None
+        plain = generation.plain(case)
+        assert plain.play_plainly() is None
         outcome, lines = None, []
         while outcome or not any("accepted by n1" in line and "Value=uncommitted" in line for line in lines):  # it may be too late
             assert not generation.is_over()

@@ -10,10 +10,10 @@ import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 
-from ordeal.defects.finding import Finding
+from ordeal.defects.finding import Circumstance, Finding
 from ordeal.situations import disturbances, settings
 from ordeal.situations.choices import Choices
-from ordeal.situations.cluster import Cluster, Partition
+from ordeal.situations.cluster import Cluster, Partition, Roles
 from ordeal.situations.disturbances import ELECTION, RESTART, RETURN
 from ordeal.situations.episode import OFFLOAD, TOPIC_PREFIX, Coordinator
 from ordeal.situations.faults import hosts
@@ -38,12 +38,18 @@ class Failure:
     is_plain: bool  # the plain run has failed
 
 
+def is_former_leaders(violated: str, node: int, roles: Roles) -> bool:
+    """Whether the state of this replica can explain a violation."""
+    return node not in roles.isr if violated == "stalled" else node == roles.leader
+
+
 class Player:
     def __init__(self, run: Run, case: Case, is_over: Callable[[], bool]):
         self.run, self.case = run, case
         self.ticket: Ticket | None = None  # while it waits for a restart, or a broker is down
         run.is_cancelled = is_over
         self._durations: dict[int, float] = {}
+        self._diverged: dict[Partition, int] = {}  # the former leader, if it returned when a deletion hid its divergence
 
     def play_plainly(self, pauses: Mapping[int, float] | None = None) -> Failure | None:
         """Raises NotReached if the run cannot be completed. `pauses` replace the disturbances."""
@@ -95,7 +101,11 @@ class Player:
         else:
             violation, expected = Violation(error.violated, str(error)), run.expected_so_far()
         finding = dataclasses.replace(run.finding(case.subject, violation), steps=list(map(str, run.lines)))
-        place, is_plain = (violation.property, violation.circumstance, *place), not run.is_compared
+        for at, node in self._diverged.items():
+            is_affected = str(at) in finding.offsets and is_former_leaders(finding.property, node, run.cluster.roles(at, refresh=False))
+            if is_affected and not finding.circumstance:
+                finding = dataclasses.replace(finding, circumstance=Circumstance.DIVERGED_BELOW_START)
+        place, is_plain = (finding.property, finding.circumstance, *place), not run.is_compared
         return Failure(case.undisturbed() if is_plain else case, place, finding, expected, self._durations, is_plain)
 
     def _disturb(self, victim: int, clients: Clients, number: int) -> None:
@@ -110,6 +120,8 @@ class Player:
             self._await_fencing(self._await_stop())
         elif step.verb == RESTART:
             self._await_stop()
+        if step.verb == START and self.ticket and isinstance(clients, LogClients):
+            self._diverged = {log.at: victim for log in clients.logs if log.hides_divergence()}
         if step.verb in (START, RESTART):
             self._await_start(leaders)
         elif step.verb in (ELECTION, RELOAD, RETURN):

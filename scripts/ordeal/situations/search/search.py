@@ -86,9 +86,11 @@ class Search:
     def _examine(self, generation: Generation, failures: list[Failure]) -> None:
         """One bug often fails many cases, so this ends with the first new finding. It begins with the simplest, most frequent failure."""
         counts, refuted = Counter(failure.place for failure in failures), 0
-        for failure in sorted(
-            failures, key=lambda one: (not one.is_plain, -counts[one.place], one.case.needs_restart(), len(one.case.steps))
-        ):
+
+        def order(one: Failure) -> tuple[int, ...]:
+            return not self._is_on_record(one), not one.is_plain, -counts[one.place], one.case.needs_restart(), len(one.case.steps)
+
+        for failure in sorted(failures, key=order):
             subject, text = failure.case.subject, failure.finding.text
             if failure.place in self._reported or self._is_on_record(failure):
                 self._journal.record_violation(failure.finding)

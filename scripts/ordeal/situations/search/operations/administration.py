@@ -9,8 +9,9 @@ from typing import ClassVar
 from ordeal.defects.finding import Circumstance
 from ordeal.kafka import codec
 from ordeal.kafka.differences import ABSENT
+from ordeal.kafka.error_codes import Error, name_of
 from ordeal.situations import disturbances
-from ordeal.situations.clients.logs import batch_of
+from ordeal.situations.clients.logs import FILLER, batch_of
 from ordeal.situations.cluster import Cluster, only
 from ordeal.situations.episode import APPEND, DELETE, GROUP, SET, SUBTRACT, TOPIC
 from ordeal.situations.outcomes import NotReached, Unsupported
@@ -129,11 +130,15 @@ class AdminClients(LogClients):
         return names | {"ResourceTypeFilter": TOPIC, "PatternTypeFilter": ANY, "Operation": ANY, "PermissionType": ANY}
 
     def write_large(self, chance: random.Random) -> None:
-        """With any codec, the batch is larger than the lower limit."""
-        self._await_changes()
-        self._is_current = False  # Apache Kafka describes a setting before its logs have it, but not a later one
-        self._await_changes()
-        self.send(self.logs[0], batch_of({"large": chance.randbytes(LARGE_BYTES).hex()}), None)
+        """With any codec, the batch is larger than the lower limit. A broker describes a setting before its logs have it."""
+        batch = batch_of({FILLER: chance.randbytes(LARGE_BYTES).hex()})
+        is_too_large = self._values[TOPIC].get("max.message.bytes") == {str(LARGE_BYTES // 2)}
+
+        def view() -> View:
+            return {"ErrorCode": name_of(self.logs[0].produce(batch).error)}
+
+        predicted = {"ErrorCode": name_of(Error.MESSAGE_TOO_LARGE if is_too_large else Error.NONE)}
+        self.run.compare("Produce", "write a large batch", view, predicted=predicted)
 
     def describe_settings(self, chance: random.Random) -> None:
         self._await_changes()

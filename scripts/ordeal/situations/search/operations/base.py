@@ -40,6 +40,7 @@ class Clients:
         self.style = random.Random(run.seed)  # for the choices that hold during the whole case
         self.partitions: list[Partition] = []
         self.coordinators: list[Coordinator] = []
+        self._eagerly_cleaned: list[Partition] = []  # of coordinators
 
     @classmethod
     def need(cls, cluster: Cluster) -> None:
@@ -47,7 +48,8 @@ class Clients:
         cluster.need("ListOffsets", 5)
 
     def close(self) -> None:
-        """Ends whatever would block other clients."""
+        """Ends whatever would block or slow other clients."""
+        self._restore_cleaner()
 
     def await_leaders(self) -> None:
         """After this, a request needs no retry, whose outcome could be ambiguous."""
@@ -66,6 +68,7 @@ class Clients:
         """Rolls the logs of the coordinators with a record of another id, and gives their cleaners time."""
         run = self.run
         by_partition = {run.partition_of(one): one for one in self.coordinators if one.key_type != OF_SHARE_STATE}
+        self._eagerly_cleaned += by_partition
         for at in by_partition:
             run.configure_topic(at, EAGER_CLEANER)
         run.pause(CLEANER_PASS_S / 2)
@@ -73,8 +76,12 @@ class Clients:
             others = (coordinator._replace(key=f"{run.name}.filler{number}") for number in itertools.count())
             self._fill(next(one for one in others if run.partition_of(one) == at))
         run.pause(CLEANER_PASS_S)
-        for at in by_partition:
-            run.configure_topic(at, dict.fromkeys(EAGER_CLEANER))
+        self._restore_cleaner()
+
+    def _restore_cleaner(self) -> None:
+        while self._eagerly_cleaned:
+            self.run.configure_topic(self._eagerly_cleaned[-1], dict.fromkeys(EAGER_CLEANER))
+            self._eagerly_cleaned.pop()
 
     def _fill(self, coordinator: Coordinator) -> None:
         if coordinator.key_type == OF_TRANSACTION:

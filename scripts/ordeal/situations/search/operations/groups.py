@@ -27,6 +27,7 @@ from ordeal.situations.search.run import Run, View
 
 AnyMember = TypeVar("AnyMember", bound=Member)
 MEMBERS_MAX = 3
+FENCING = "wrong-member-fencing"
 REBALANCE_MS = 8000  # longer than a fault delays a join
 OF_OFFSETS = {"commit": 4, "commit_as_stale": 2, "fetch_offsets": 2, "delete_offset": 0.7, "delete_group": 0.7, "describe": 2}
 
@@ -75,7 +76,9 @@ class GroupClients(Clients, Generic[AnyMember]):
 
 
 class ClassicGroupClients(GroupClients[ClassicMember]):
-    OPERATIONS: ClassVar[Mapping[str, float]] = {"join": 4, "leave": 2, "replace": 2, "heartbeat": 2, "rejoin": 1, **OF_OFFSETS}
+    OPERATIONS: ClassVar[Mapping[str, float]] = {
+        "join": 4, "leave": 2, "replace": 2, "heartbeat": 2, "rejoin": 1, "replace_in_rebalance": 1.5, **OF_OFFSETS,
+    }  # fmt: skip
 
     @classmethod
     def need(cls, cluster: Cluster) -> None:
@@ -118,9 +121,19 @@ class ClassicGroupClients(GroupClients[ClassicMember]):
 
         self.run.compare("JoinGroup", f"member {old.name} is replaced", view, waits=0)
 
-    def _rebalance(self, newcomer: ClassicMember | None = None) -> None:
+    def replace_in_rebalance(self, chance: random.Random) -> None:
+        """The other process joins in place of the static member, when a third member has begun a rebalance."""
+        if len(self.members) < MEMBERS_MAX and (static := [member for member in self.members if member.instance]):
+            self.stale.append(old := chance.choice(static))
+            self._rebalance(self._member(self.new_name(), None), replaced=old)
+            what = f"member {old.name} was replaced during a rebalance"
+            self.run.expect("JoinGroup", what, {"its id is in use": False}, {"its id is in use": old.id in self._assignment()}, FENCING)
+
+    def _rebalance(self, newcomer: ClassicMember | None = None, replaced: ClassicMember | None = None) -> None:
         others = self.members.copy()
         self.stale += map(copy.copy, others[:1])
+        self.members = [self._member(one.name, one.instance) if one is replaced else one for one in others]
+        successors = self.members.copy()
         self.members += [newcomer] if newcomer else []
 
         def view() -> View:
@@ -128,7 +141,7 @@ class ClassicGroupClients(GroupClients[ClassicMember]):
             if newcomer and others:
                 with self.run.uncompared():
                     self.run.soon(lambda: joins[0].done() or not others[0].heartbeat())
-            joins += [self.run.in_background(member.join) for member in others]
+            joins += [self.run.in_background(member.join) for member in successors]
             has_joined = [join.result() for join in joins]
             assignment = self._assignment()
             syncs = [self.run.in_background(functools.partial(member.sync, assignment)) for member in self.members if all(has_joined)]

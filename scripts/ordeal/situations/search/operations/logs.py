@@ -125,7 +125,8 @@ class LogClients(Clients):
             producers = [one.producer.copy() for one in self.writers.values() if one.sent[log]]
             for producer in [*producers, None]:
                 batch = self.new_batch(chance, log, producer, lambda: {"Key": self.new_key(0, chance), "Value": "uncommitted", **latest})
-                _produce(log, batch, producer, attempts=1, node=node, acks=1)
+                if not (reply := _produce(log, batch, producer, attempts=1, node=node, acks=1)).error:
+                    log.uncommitted += range(offset_of(reply), offset_of(reply) + len(batch["Records"]))
 
     def write(self, chance: random.Random) -> None:
         self.write_as(self.writer(chance), chance)

@@ -15,7 +15,7 @@ from ordeal.situations.outcomes import require
 from ordeal.situations.search.operations.logs import DELETION
 from ordeal.situations.search.operations.tracked_log import TrackedLog, end_of, records_in
 from ordeal.situations.search.operations.transactions import TransactionClients
-from ordeal.situations.search.run import Run, View
+from ordeal.situations.search.run import Difference, Run, View
 
 RESPONSE_LIMITS = (1, 1, 300, 1 << 20)  # in bytes
 BACKLOG = 5  # batches, which are more than the partitions
@@ -120,7 +120,11 @@ class SessionClients(TransactionClients):
             ends = {log: log.ends_in(self._latest[log]) if log in self._latest else {} for log in active}
             return {f"partition {log.at.number}": [log.view_of((ends[log], received[log]))] for log in active}
 
-        self.run.compare("Fetch", "poll in a fetch session", view, predicted=predicted)
+        try:
+            self.run.compare("Fetch", "poll in a fetch session", view, predicted=predicted)
+        except Difference as difference:
+            self.run.focus_on(next(log.at for log in active if difference.field.startswith(f"partition {log.at.number}")))
+            raise
 
     def _drain(self, session: Session, logs: Sequence[TrackedLog], max_bytes: int, received: dict[TrackedLog, dict[int, Batch]]) -> None:
         passed_over: Counter[TrackedLog] = Counter()

@@ -1,5 +1,6 @@
 """Groups whose topics appear, grow and vanish. Any assignment is valid that gives each subscribed partition to a subscriber."""
 
+import functools
 import itertools
 import random
 import re
@@ -9,8 +10,8 @@ from typing import ClassVar
 
 from ordeal.situations import disturbances
 from ordeal.situations.clients.groups import PARTITIONS, SESSION_MS, ConsumerMember
-from ordeal.situations.cluster import Cluster
-from ordeal.situations.outcomes import Unsupported
+from ordeal.situations.cluster import Cluster, only
+from ordeal.situations.outcomes import NotReached, Unsupported
 from ordeal.situations.search.operations.base import COMPACTION, PROMPT_GROUP, RELOAD
 from ordeal.situations.search.operations.groups import MEMBERS_MAX, ConsumerGroupClients
 from ordeal.situations.search.operations.shares import ShareSession, need_share_groups
@@ -26,7 +27,7 @@ from ordeal.situations.search.operations.topics import NAMES, Topic, TopicClient
 from ordeal.situations.search.operations.tracked_log import TrackedLog
 from ordeal.situations.search.run import EVENTUAL_FACTOR, Run, View
 
-OF_TOPICS = {"create_topic": 2, "add_partition": 3, "delete_topic": 1.5}
+OF_TOPICS = {"create_topic": 2, "add_partition": 3, "delete_topic": 1, "recreate_topic": 1}
 OF_MEMBERS = {"join": 3, "leave": 1, "heartbeat": 1.5, "reconcile": 4}
 OF_OFFSETS = {"commit": 3, "fetch_offsets": 1}
 ASSIGNORS = (None, "uniform", "range")
@@ -250,8 +251,18 @@ class ShareSubscriptions(Subscriptions):
         self.reconcile(chance)
         subscribed = {topic for member in self.members for topic in member.topics}
         for log in (one for one in self.logs if one.at.topic in subscribed):
-            start = self._starts.setdefault(log, 0 if "auto.offset.reset" in self.settings else len(log.offsets))
+            is_at_latest = log not in self._starts and "auto.offset.reset" not in self.settings
+            start = self._starts.setdefault(log, len(log.offsets) if is_at_latest else 0)
             session = ShareSession(self.run, log)
             session.acquire(dict.fromkeys(range(max(start, self._received[log]), len(log.offsets)), 1), range(start), chance)
             session.close({}, chance)
             self._received[log] = len(log.offsets)
+            if is_at_latest and not self.run.soon(functools.partial(self._has_start, log)):
+                raise NotReached("a share partition got no start offset in time")
+
+    def _has_start(self, log: TrackedLog) -> bool:
+        """The first fetch can return before the leader has chosen the start offset."""
+        groups = [{"GroupId": self.run.name, "Topics": [{"TopicName": log.at.topic, "Partitions": [log.at.number]}]}]
+        with self.run.uncompared():
+            reply = self.run.call(self.group.coordinator, "DescribeShareGroupOffsets", {"Groups": groups}, "describe the start offset")
+        return int(only(reply.ok(), "Groups", "Topics", "Partitions")["StartOffset"]) >= 0

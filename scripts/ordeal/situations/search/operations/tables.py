@@ -20,7 +20,7 @@ from ordeal.situations.search.run import Difference, View
 
 KEYS = ("a", "A", "", "a" * 200, ABORT_MARKER, COMMIT_MARKER)  # a cleaner can confuse these with each other, with none or with markers
 KEYS_USED = 4
-DAY_MS = 86_400_000
+HOUR_MS, DAY_MS = 3_600_000, 86_400_000  # the timestamps of the records are between these two ages
 HELD = {"min.compaction.lag.ms": DAY_MS}  # so that only a disturbance compacts
 PASSES = 2  # the first one leaves tombstones and markers
 
@@ -39,7 +39,7 @@ class TableClients(TransactionClients):
 
     def create_partitions(self) -> list[Partition]:
         self._keys, self._retains_tombstones = self.style.sample(KEYS, KEYS_USED), self.style.random() < 0.25
-        return self.run.topic(1, {**self.SETTINGS, **({"delete.retention.ms": DAY_MS} if self._retains_tombstones else {})})
+        return self.run.topic(1, {**self.SETTINGS, **({"delete.retention.ms": HOUR_MS} if self._retains_tombstones else {})})
 
     def new_key(self, number: int, chance: random.Random) -> str:
         return chance.choice(self._keys)

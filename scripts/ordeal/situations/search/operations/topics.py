@@ -35,7 +35,7 @@ class Topic:
 class TopicClients(LogClients):
     OPERATIONS: ClassVar[Mapping[str, float]] = {
         "create_topic": 4, "add_partition": 2, "delete_topic": 2, "write_plain": 4, "raise_min_isr": 2, "configure": 1, "describe": 1,
-        "read": 0.5,
+        "recreate_topic": 2, "read": 0.5,
     }  # fmt: skip
     CHECKS: ClassVar[Sequence[str]] = ("describe", "read")
     DISTURBANCES: ClassVar[Sequence[str]] = (disturbances.ELECTION, disturbances.REBUILD)
@@ -104,6 +104,11 @@ class TopicClients(LogClients):
     def delete_topic(self, chance: random.Random) -> None:
         if self.topics:
             self.delete(chance.choice(sorted(self.topics)), chance)
+
+    def recreate_topic(self, chance: random.Random) -> None:
+        if self.topics:
+            self.delete(name := chance.choice(sorted(self.topics)), chance)
+            self._create(name, chance)
 
     def delete(self, name: str, chance: random.Random) -> None:
         by_id = chance.random() < 0.5 and self.run.cluster.offers("DeleteTopics", DELETION_BY_ID)

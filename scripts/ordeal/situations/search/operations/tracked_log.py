@@ -26,6 +26,7 @@ class TrackedLog(Log):
         self.written: list[Batch] = []  # the records
         self.aborted: set[int] = set()  # as numbers of records
         self.epochs: list[int] = []  # the leader epoch of each record
+        self.uncommitted: list[int] = []  # the offsets that an isolated leader has assigned
         self.deleted = 0  # records, in each run
         self.consumed = 0  # records that no operation uses any more, and which a disturbance may delete
         run.positions[at] = self.position
@@ -51,6 +52,10 @@ class TrackedLog(Log):
     @property
     def timestamps(self) -> list[int]:
         return [record["Timestamp"] for record in self.written]
+
+    def hides_divergence(self) -> bool:
+        """Whether a truncation to the log start offset would leave uncommitted records."""
+        return self.start - 1 in self.uncommitted
 
     def counts_deleted(self, sought: int, results: tuple[Any, Any]) -> bool:
         """Whether a lookup that includes the deleted records explains one of these two timestamps."""

@@ -17,7 +17,7 @@ from ordeal.situations.outcomes import NotReached
 from ordeal.situations.search.operations.base import COMPACTION, OF_TRANSACTION, RELOAD, delete_offset, fetch_offsets, offset_fields
 from ordeal.situations.search.operations.logs import DELETION, OF_LOGS, RETENTION, LogClients, Writer
 from ordeal.situations.search.operations.tracked_log import TrackedLog
-from ordeal.situations.search.run import Difference, Run, View
+from ordeal.situations.search.run import EVENTUAL_FACTOR, Difference, Run, View
 
 TIMEOUTS_MS = (400_000, 600_000)  # longer than any run, and below Kafka's default limit
 
@@ -36,7 +36,7 @@ class TransactionClients(LogClients):
         "write_in_transaction": 10, "stage_offsets": 3, "end": 6, "repeat_end": 2, "write_after_end": 1, "replace": 1.5, "bump": 1,
         "act_as_zombie": 2, "retry": 1, "skip_sequence": 0.5, "write_plain": 1, "commit_offsets": 1, "fetch_offsets": 2, "read": 3,
         "describe_transactions": 2, "describe_producers": 1, "look_up_ends": 1, "consume": 0.7, "delete_records": 0.5,
-        "fence": 1.5, "write_to_deleted_topic": 0.5, "list_transactions": 0.5, "delete_offsets": 0.7,
+        "fence": 1.5, "abort_after_end": 2, "write_to_deleted_topic": 0.5, "list_transactions": 0.5, "delete_offsets": 0.7,
     }  # fmt: skip
     CHECKS: ClassVar[Sequence[str]] = (
         "describe_transactions", "read", "fetch_offsets", "repeat_end", "act_as_zombie", "describe_producers", "retry", "end", "read",
@@ -64,6 +64,7 @@ class TransactionClients(LogClients):
         for coordinator in (one for one in self.coordinators if one.key_type == OF_TRANSACTION):
             request = {"TransactionalId": coordinator.key, "TransactionTimeoutMs": TIMEOUTS_MS[0]}
             self.run.call(coordinator, "InitProducerId", request, "abort the last transaction")
+        super().close()
 
     def _initialize(self, name: str, chance: random.Random) -> TransactionalWriter:
         if (coordinator := Coordinator(f"{self.run.name}.{name}", OF_TRANSACTION)) not in self.coordinators:
@@ -116,12 +117,19 @@ class TransactionClients(LogClients):
             described = self.run.call(writer.producer.coordinator, "DescribeTransactions", request, "describe the transaction")
             return str(only(described.ok(), "TransactionStates")["TransactionState"])
 
-        def view() -> dict[str, bool]:
-            with self.run.uncompared():
-                return {"completion of the transaction": self.run.soon(lambda: not state().startswith("Prepare"))}
+        def view() -> View:
+            return {"completion of the transaction": not state().startswith("Prepare")}
 
-        if not all(self.run.compare("DescribeTransactions", "wait for the markers", view, waits=0).values()):
-            raise NotReached("a transaction did not complete in time")
+        self.run.compare("DescribeTransactions", "wait for the markers", view, EVENTUAL_FACTOR, {"completion of the transaction": True})
+
+    def abort_after_end(self, chance: random.Random) -> None:
+        """With version 2, a producer may abort a transaction without partitions while the markers of its last one are written."""
+        if self.run.transaction_version == 2 and (writers := [one for one in self.transactional.values() if one.is_open]):
+            writer, commit = chance.choice(writers), chance.random() < 0.6
+            writer.producer.end(commit).ok()
+            writer.producer.end(commit=False).ok()
+            writer.ended = None
+            self._settle(writer, commit)
 
     def repeat_end(self, chance: random.Random) -> None:
         if (writer := self._existing(chance)) and writer.ended:
