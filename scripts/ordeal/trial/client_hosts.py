@@ -20,11 +20,6 @@ SETTINGS_RETRY_S = 0.5
 AUDIT_S = 300
 
 
-def unread(why: str) -> dict[str, Any]:
-    """Stands for settings that the cluster has not reported."""
-    return {"brokers": {}, "topics": {}, "replication": {}, "unread": why}
-
-
 class ClientHosts:
     def __init__(
         self, target: Target, directory: Path, monitor: Monitor, workload_hosts: list[str], script_hosts: list[str], env: dict[str, str]
@@ -72,7 +67,7 @@ class ClientHosts:
             if ended.get("code") == 0 and rows:
                 return rows[-1]
             if not self._target.tells_settings and len(errors) >= SETTINGS_TRIES:
-                return unread(errors[-1])
+                return {"brokers": {}, "topics": {}, "replication": {}, "unread": errors[-1]}
             if ended.get("code") != HARNESS or time.monotonic() - began > limit:
                 raise client_failed("reading the settings back", ended, self.file(host, "err-settings.log"))
             time.sleep(SETTINGS_RETRY_S)

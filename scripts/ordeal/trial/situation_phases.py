@@ -95,7 +95,8 @@ class SituationPhases:
 
     def await_search(self) -> None:
         """A generation that precedes the episodes gets the machine to itself. Beside the workload, it takes over twice as long."""
-        self._monitor.wait_for(lambda: not self._director.is_searching_alone, math.inf, "search", "running generated cases")
+        monitor = self._monitor
+        monitor.wait_for(lambda: monitor.crashes or not self._director.is_searching_alone, math.inf, "search", "running generated cases")
 
     def begin_workload(self) -> None:
         self._began = self._ticked = self._progressed = time.monotonic()

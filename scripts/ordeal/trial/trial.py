@@ -24,7 +24,7 @@ from ordeal.app.running.app_phases import AppPhases
 from ordeal.config import clients, librdkafka
 from ordeal.config.addresses import LOOPBACK
 from ordeal.config.spec import Spec
-from ordeal.errors import PASS, OrdealError, usage
+from ordeal.errors import PASS, VIOLATION, OrdealError, usage
 from ordeal.injection.delegate import with_environment
 from ordeal.jvm.injector import ThreadStalls
 from ordeal.monitoring.monitor import Monitor
@@ -37,7 +37,7 @@ from ordeal.terminal import Terminal, clock, count, seconds
 from ordeal.testbed.nemesis import Pending, Refused
 from ordeal.trial import availability, document, effective, failfast, machines, preflight, situation_options, testbeds, verdict, warnings
 from ordeal.trial.app_copies import Copies
-from ordeal.trial.client_hosts import ORDERS, ClientHosts, unread
+from ordeal.trial.client_hosts import ORDERS, ClientHosts
 from ordeal.trial.harness_verdict import NO_RECOVERY
 from ordeal.trial.situation_phases import SituationPhases, searches_first, setup_of_rounds, supported_faults
 from ordeal.trial.until_checked import UntilChecked
@@ -283,9 +283,10 @@ class Trial:
             self.clients.start()
             return self.clients.read_settings()
         except OrdealError as error:
-            if not (self._situations and (self._situations.journal.alarm or self.monitor.crashes)):
+            if not (self._situations and (found := [*self.monitor.crashes, *filter(None, [self._situations.journal.alarm])])):
                 raise
-            return unread(error.message)  # the search has found a bug, which may have broken the cluster
+            text = f"the trial has failed before its workload could start, so there is no report: {found[0]}"
+            raise OrdealError(text, f"the logs are in {paths.shown(self.folder)}", VIOLATION, error.message) from error
 
     def _drive(self) -> None:
         s, live = self.spec, self.monitor.live

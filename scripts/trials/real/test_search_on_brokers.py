@@ -2,12 +2,15 @@
 
 import contextlib
 import functools
+import os
 import random
+import signal
 import socket
+import subprocess
 import time
 
 import pytest
-from harness import ordeal, told, verdict
+from harness import command, environment, ordeal, told, until, verdict
 
 from ordeal import Broker
 from ordeal.kafka import admin
@@ -31,6 +34,7 @@ from ordeal.situations.search.operations.transactions import TransactionClients
 from ordeal.situations.search.player import Failure, Players
 from ordeal.situations.search.restarts import Restart
 from ordeal.situations.settings import REQUIRED
+from ordeal.tail import Tail
 
 UNSUPPORTED = {"generated-streams-group"}  # by Ordeal's broker
 
@@ -188,6 +192,18 @@ def test_a_trial_names_the_cause_of_a_lost_state(tmp_path):
     assert done.returncode == 1 and violation["needs"] and f", only {violation['needs'][0]}" in found["sentence"], told(done)
     assert "GroupInstanceId=instance-" in done.stdout and "pairs of choices" in done.stdout
     assert ordeal(tmp_path, "check", "latest").returncode == 1 and verdict(tmp_path)["violations"] == [violation]
+
+
+@pytest.mark.long
+def test_a_crash_that_keeps_the_workload_from_starting_fails_the_trial(tmp_path):
+    run = tmp_path / "run"
+    with subprocess.Popen(command("run", "--out", str(run)), env=environment(tmp_path), stderr=subprocess.PIPE, text=True) as trial:
+        until(lambda: any(event["event"] == "offered" for event in read_events(run)), 120, "the search has begun")
+        for event in Tail(run / "faults.jsonl").read():
+            if event["event"] == "node.serving":
+                os.kill(event["pid"], signal.SIGKILL)
+        error = trial.communicate(timeout=600)[1]
+    assert trial.returncode == 1 and "exited unexpectedly" in error, error
 
 
 def test_a_correct_cluster_passes_episodes_with_random_choices(built, tmp_path):

@@ -197,7 +197,8 @@ class LogClients(Clients):
             for _ in range(3):
                 timestamp = self.first_timestamp + int(chance.random() * RECORD_INTERVAL_MS * (len(log.offsets) + 5))
                 self._look_up(log, chance.choice([timestamp, *log.timestamps[-3:]]), chance.randrange(2))
-            if self.run.cluster.offers("ListOffsets", 7):
+            is_local = log.at.topic not in self.run.cluster.tiered_topics  # Apache Kafka seeks the largest only in local segments
+            if is_local and self.run.cluster.offers("ListOffsets", 7):
                 self._look_up(log, MAX_TIMESTAMP, 0, version=7)
 
     def _look_up(self, log: TrackedLog, timestamp: int, isolation: int, version: int | None = None) -> None:

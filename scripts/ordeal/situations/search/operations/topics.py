@@ -38,6 +38,7 @@ class TopicClients(LogClients):
         "recreate_topic": 2, "read": 0.5,
     }  # fmt: skip
     CHECKS: ClassVar[Sequence[str]] = ("describe", "read")
+    ONLY_ON_REFERENCE: ClassVar[Sequence[str]] = ("raise_min_isr",)  # it breaks Apache Kafka's controllers (docs/evidence/findings.md)
     DISTURBANCES: ClassVar[Sequence[str]] = (disturbances.ELECTION, disturbances.REBUILD)
 
     def __init__(self, run: Run, first_timestamp: int):
