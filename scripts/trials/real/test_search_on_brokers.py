@@ -2,6 +2,7 @@
 
 import contextlib
 import functools
+import math
 import os
 import random
 import signal
@@ -37,6 +38,14 @@ from ordeal.situations.settings import REQUIRED
 from ordeal.tail import Tail
 
 UNSUPPORTED = {"generated-streams-group"}  # by Ordeal's broker
+
+
+@pytest.fixture(autouse=True)
+def without_deadlines(monkeypatch):
+    """In a trial, they follow the pace of the machine."""
+    monkeypatch.setattr(search, "GENERATION_MAX_S", math.inf)
+    for name in ("CONFIRMATION_S", "REDUCTION_S"):
+        monkeypatch.setattr(f"ordeal.situations.search.examination.{name}", math.inf)
 
 
 @contextlib.contextmanager
