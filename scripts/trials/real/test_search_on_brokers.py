@@ -226,6 +226,15 @@ def test_a_correct_cluster_passes_episodes_with_random_choices(built, tmp_path):
     assert journal.reached["retried-batches"] == 18
 
 
+def test_followers_are_read_whatever_request_versions_were_chosen(built):
+    with restartable_cluster() as (cluster, _):
+        cluster.calm_since = time.monotonic()
+        (log,) = logs(Episode(cluster, "followers", 1, shape={choices.VERSIONS: "oldest"}))
+        log.produce(batch_of({"key": "value"})).ok()
+        for node in cluster.nodes:
+            assert {record.key for record in log.read(node=node)} == {"key"}
+
+
 def test_the_cause_of_an_episodes_violation_is_the_choices_without_which_it_passes(built):
     def fails_with_gzip(episode):
         (log,) = logs(episode)

@@ -140,7 +140,8 @@ class Log:
     def fetch(self, offset: int, max_bytes: int = 1 << 20, node: int = 0, **fields: object) -> codec.Values:
         partitions = [{"Partition": self.at.number, "FetchOffset": offset, "PartitionMaxBytes": max_bytes}]
         request = {"IsolationLevel": 1, "Topics": [{"Topic": self.at.topic, "Partitions": partitions}], **fields}
-        reply = self._episode.call(node or self.at, "Fetch", request, f"fetch {self.at} at offset {offset}")
+        version = self._episode.cluster.version("Fetch") if node else None  # a follower rejects the versions before FOLLOWER_FETCH
+        reply = self._episode.call(node or self.at, "Fetch", request, f"fetch {self.at} at offset {offset}", version)
         response = reply.body if reply.error == Error.OFFSET_OUT_OF_RANGE else reply.ok()
         fetched = only(response, "Responses", "Partitions")
         if not fetched["Records"]:  # a replica that no longer leads may be behind
