@@ -184,7 +184,9 @@ def not_checked(rows: list) -> dict[str, list[str]]:
 def reached_line(verdict: dict) -> str:
     rows = verdict["situations"]
     pairs = " and {covered} of {pairs} pairs of choices".format(**verdict["choices"]) if "choices" in verdict else ""
-    return f"reached {sum(bool(row['reached']) for row in rows)} of {len(rows)} situations{pairs}"
+    lacking = sum(bool(row.get("unsupported")) for row in rows)
+    others = f" ({lacking} need what this cluster lacks)" if lacking > 1 else ""
+    return f"reached {sum(bool(row['reached']) for row in rows)} of {len(rows)} situations{others}{pairs}"
 
 
 def turned_off(verdict: dict) -> list[str]:

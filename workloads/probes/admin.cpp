@@ -62,7 +62,9 @@ env::Task<Uuid> ensure_topic(ProbeClient* client, std::string name, PartitionId 
     if (client->is_guest()) {  // no partition goes offline, and a long trial does not pile up segments
       replicas = 3;
       configs.erase("segment.bytes");
-      configs.insert({{"min.insync.replicas", "2"}, {"cleanup.policy", "delete"}, {"compression.type", "producer"}});
+      configs.insert({{"min.insync.replicas", client->view().nodes().size() > 1 ? "2" : "1"},
+                      {"cleanup.policy", "delete"},
+                      {"compression.type", "producer"}});
     }
     wire::CreateTopicsRequest request{.timeout_ms = kAdminTimeoutMs};
     const auto factor =
@@ -85,6 +87,11 @@ env::Task<> add_partition(ProbeClient* client, std::string topic) {
 }
 
 env::Task<TopicPartition> find_coordinator(ProbeClient* client, std::string topic, std::string key) {
+  if (const std::optional<TopicPartition> at = client->view().stand_in(topic, key)) {
+    co_await client->view().refresh();
+    client->locate(*at);
+    co_return *at;
+  }
   if (!client->view().topic(kNoNode, topic)) {
     const wire::FindCoordinatorRequest request{.key = key,
                                                .key_type = static_cast<std::int8_t>(topic == kTransactionTopic)};

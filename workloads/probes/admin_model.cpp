@@ -48,9 +48,9 @@ class AdminModel final : public Model {
   env::Task<> step() override {
     const std::uint64_t choice = client_->random().below(12);
     if (choice < 4) return create_topic();
-    if (choice < 6) return create_partitions();
-    if (choice < 9) return alter_configs();
-    return choice < 11 ? reassign() : delete_topic();
+    if (choice < 6 && client_->offers("CreatePartitions")) return create_partitions();
+    if (choice < 9 && client_->offers("IncrementalAlterConfigs")) return alter_configs();
+    return choice < 11 && client_->offers("AlterPartitionReassignments") ? reassign() : delete_topic();
   }
 
   [[nodiscard]] std::vector<TopicPartition> partitions() const override { return {at_}; }
@@ -58,11 +58,22 @@ class AdminModel final : public Model {
  private:
   using enum ErrorCode;
 
+  // An invalid request that is accepted may change the metadata, so that the view no longer seems current.
+  void expect(ErrorCode error, ErrorCode expected, const std::string& request,
+              ProbeClient::Site site = ProbeClient::Site::current()) {
+    try {
+      client_->expect(error, {expected}, kAdminValidation, request, site);
+    } catch (Violation& violation) {
+      violation.is_certain = error == none;
+      throw;
+    }
+  }
+
   // Without an active broker, the controller cannot place a partition.
   void expect_placement(ErrorCode error, ErrorCode expected, const std::string& request) {
     client_->expect_unless_faulty(expected != none || error != invalid_replication_factor,
                                   request + " found no broker");
-    client_->expect(error, {expected}, kAdminValidation, request);
+    expect(error, expected, request);
   }
 
   env::Task<> create_topic() {
@@ -122,8 +133,8 @@ class AdminModel final : public Model {
     const wire::IncrementalAlterConfigsRequest request{{{kTopicResource, topic_, chosen.entry}},
                                                        chosen.expected == none};
     const auto response = co_await client_->call(at_, request, client_->version(0, 1));
-    client_->expect(response.responses.at(0).error_code, {chosen.expected}, kAdminValidation,
-                    std::string("IncrementalAlterConfigs for ") + chosen.what);
+    expect(response.responses.at(0).error_code, chosen.expected,
+           std::string("IncrementalAlterConfigs for ") + chosen.what);
   }
 
   env::Task<> reassign() {
@@ -139,14 +150,13 @@ class AdminModel final : public Model {
     const auto response = co_await client_->call(at_, request, client_->version(0, 1));
     const ErrorCode error =
         response.responses.empty() ? response.error_code : response.responses[0].partitions.at(0).error_code;
-    client_->expect(error, {chosen.expected}, kAdminValidation, std::string("a reassignment of ") + chosen.what);
+    expect(error, chosen.expected, std::string("a reassignment of ") + chosen.what);
   }
 
   env::Task<> delete_topic() {
     const wire::DeleteTopicsRequest request{{{absent_topic_}}, {absent_topic_}, kForwardTimeoutMs};
     const auto response = co_await client_->call(at_, request, client_->version(1, 6));
-    client_->expect(response.responses.at(0).error_code, {unknown_topic_or_partition}, kAdminValidation,
-                    "DeleteTopics for an unknown topic");
+    expect(response.responses.at(0).error_code, unknown_topic_or_partition, "DeleteTopics for an unknown topic");
   }
 
   ProbeClient* client_;

@@ -366,7 +366,7 @@ class ClassicGroupModel final : public Model {
   }
 
   env::Task<> expire_session() {
-    if (client_->is_guest()) co_return;  // its minimum session timeout is usually longer
+    if (!client_->has_short_timers()) co_return;
     co_await add_member(kShortTimeout);
     if (members_.size() == 1 || members_.back().session != kShortTimeout) throw Inconclusive{};
     co_await expect_heartbeat(&members_.back(), ErrorCode::none);

@@ -18,6 +18,7 @@ struct Inconclusive {};
 struct Leader {
   NodeId node = kNoNode;
   LeaderEpoch epoch = kNoEpoch;
+  int incarnation = 0;  // counted only for brokers that may restart or move a coordinator without a new epoch
   bool operator==(const Leader&) const = default;
 };
 using Leaders = std::map<TopicPartition, Leader>;
@@ -50,6 +51,13 @@ class ClusterView {
   [[nodiscard]] virtual std::optional<TopicView> topic(NodeId broker, const std::string& name) = 0;
   [[nodiscard]] virtual std::optional<std::string> topic_name(NodeId broker, Uuid id) const = 0;
   [[nodiscard]] virtual Leader leader_of(const TopicPartition& at) const = 0;  // it has begun to lead in that epoch
+
+  // Unless the brokers have Kafka's internal topics, this returns a partition that stands for the key's coordinator.
+  // Its leader is unknown until the next refresh.
+  [[nodiscard]] virtual std::optional<TopicPartition> stand_in(const std::string& /*topic*/,
+                                                               const std::string& /*key*/) {
+    return std::nullopt;
+  }
 
   [[nodiscard]] virtual bool is_always_current() const { return true; }
   // Makes the view current. Returns false if a topic or partition has appeared.

@@ -1,5 +1,7 @@
 #include "workloads/probes/group.h"
 
+#include <algorithm>
+
 #include "broker/wire/messages/group_admin.h"
 #include "broker/wire/messages/group_offsets.h"
 #include "workloads/probes/admin.h"
@@ -33,6 +35,7 @@ env::Task<ErrorCode> ProbeGroup::commit(Committer committer, TopicPartition at) 
 }
 
 env::Task<> ProbeGroup::delete_offset(TopicPartition at, bool is_subscribed) {
+  if (!client_->offers("OffsetDelete")) co_return;
   const wire::OffsetDeleteRequest request{group_, {{at.topic, {{at.partition}}}}};
   const auto response = co_await client_->call(coordinator_, request, 0);
   client_->expect_success(response.error_code, kCommittedOffsets, "OffsetDelete");
@@ -45,7 +48,8 @@ env::Task<> ProbeGroup::delete_offset(TopicPartition at, bool is_subscribed) {
 }
 
 env::Task<> ProbeGroup::expect_listed(std::string type) {
-  const wire::ListGroupsRequest request{.types_filter = {type}};
+  wire::ListGroupsRequest request;
+  if (client_->offers("ListGroups", 5)) request.types_filter = {type};
   const auto response = co_await client_->call(coordinator_, request, 5);
   client_->expect_success(response.error_code, "Membership", "ListGroups");
   require(std::ranges::count(response.groups, group_, &wire::ListGroupsResponse::ListedGroup::group_id) == 1,
@@ -53,6 +57,7 @@ env::Task<> ProbeGroup::expect_listed(std::string type) {
 }
 
 env::Task<> ProbeGroup::delete_group(bool has_members) {
+  if (!client_->offers("DeleteGroups")) co_return;
   const wire::DeleteGroupsRequest request{{group_}};
   const auto response = co_await client_->call(coordinator_, request, 2);
   const ErrorCode error = response.results.at(0).error_code;
@@ -72,8 +77,14 @@ void ProbeGroup::end_transaction(const TopicPartition& at, bool is_commit) {
 
 env::Task<> ProbeGroup::compare() {
   const bool is_stable = client_->one_in(2);
-  const wire::OffsetFetchRequest request{.groups = {{.group_id = group_}}, .require_stable = is_stable};
-  const auto response = co_await client_->call(coordinator_, request, client_->version(8, 9));
+  const wire::OffsetFetchRequest request{
+      .group_id = group_, .groups = {{.group_id = group_}}, .require_stable = is_stable};
+  auto response = co_await client_->call(coordinator_, request, client_->version(8, 9));
+  if (!client_->offers("OffsetFetch", 8)) {
+    auto& group = response.groups.emplace_back(group_);
+    group.error_code = response.error_code;
+    for (auto& topic : response.topics) group.topics.push_back({topic.name, {}, std::move(topic.partitions)});
+  }
   client_->expect_success(response.groups.at(0).error_code, kCommittedOffsets, "OffsetFetch");
   std::map<TopicPartition, Offset> missing = committed_;
   for (const auto& topic : response.groups[0].topics) {

@@ -275,7 +275,8 @@ class HeartbeatGroupModel final : public Model {
                std::min<std::size_t>(kHeartbeatMembersMax, static_cast<std::size_t>(config_.max_size))) {
       co_return;
     } else {
-      member.is_classic = !kShared && !member.uses_pattern && !modern().empty() && client_->one_in(4);
+      member.is_classic = !kShared && !member.uses_pattern && !modern().empty() && client_->one_in(4) &&
+                          !client_->is_foreign();  // it need not convert groups
       if (!kShared && !member.is_classic && client_->one_in(2)) member.instance_id = fmt::format("instance-{}", joins_);
       is_new_epoch_due_ = true;
     }

@@ -52,8 +52,10 @@ class LogModel final : public Model {
     if (choice < 13) return is_remembered(*producer) ? write_out_of_order(producer) : write(producer);
     if (choice < 15) return read();
     if (choice < 17) return look_up_time();
-    if (choice < 19) return look_up_epoch();
-    return client_->one_in(2) ? delete_records() : read_with_wrong_epoch();
+    const bool has_epochs = client_->leader_epoch(log_.at()) != kNoEpoch;
+    if (choice < 19) return has_epochs && client_->offers("OffsetForLeaderEpoch", 2) ? look_up_epoch() : read();
+    if (client_->one_in(2) && client_->offers("DeleteRecords")) return delete_records();
+    return has_epochs ? read_with_wrong_epoch() : read();
   }
 
   [[nodiscard]] std::vector<TopicPartition> partitions() const override { return {log_.at()}; }
@@ -72,6 +74,13 @@ class LogModel final : public Model {
   [[nodiscard]] Offset end() const { return records_.back().offset + 1; }
   [[nodiscard]] auto readable() const {
     return records_ | std::views::drop(std::max<Offset>(0, start_ - records_.front().offset));
+  }
+
+  // The protocol lets a broker report the leader epoch of a record as unknown.
+  [[nodiscard]] LeaderEpoch epoch_or_written(LeaderEpoch reported, Offset offset) const {
+    const bool is_modelled = offset >= records_.front().offset && offset < end();
+    if (reported != kNoEpoch || !client_->is_foreign() || !is_modelled) return reported;
+    return records_.at(static_cast<std::size_t>(offset - records_.front().offset)).epoch;
   }
 
   // A replica that was added after a deletion knows only the producers of the remaining records.
@@ -122,8 +131,10 @@ class LogModel final : public Model {
       *producer = {};
       co_return co_await write(producer);
     }
-    client_->expect_success(produced.error, kIdempotence,
-                            fmt::format("the next batch of producer {}", producer->next.producer_id));
+    client_->expect_success(
+        produced.error, kIdempotence,
+        fmt::format("the next batch of producer {}, with the epoch {} and the sequence {},", producer->next.producer_id,
+                    producer->next.producer_epoch, producer->next.base_sequence));
     if (!records_.empty() && produced.base_offset > end()) throw Inconclusive{};  // a late request of an earlier model
     require(records_.empty() || produced.base_offset == end(), kLogReads,
             fmt::format("offset {} was acknowledged twice", produced.base_offset));
@@ -168,7 +179,8 @@ class LogModel final : public Model {
     const auto response = co_await log_.fetch(from, client_->one_in(2), true);
     const std::string request = fmt::format("a fetch at offset {}", first.offset);
     client_->expect_success(response.error_code, kLogReads, request);
-    const Fetched fetched = decode_batches(response);
+    Fetched fetched = decode_batches(response);
+    for (ProbeRecord& record : fetched.records) record.epoch = epoch_or_written(record.epoch, record.offset);
     require(std::ranges::count(fetched.records, first) == 1, kLogReads, request + " did not return that record");
     for (const ProbeRecord& record : fetched.records) {
       if (record.offset < first.offset || record.offset >= end()) continue;
@@ -190,14 +202,14 @@ class LogModel final : public Model {
 
   env::Task<> look_up_time() {
     const auto records = readable();
-    const bool is_largest = deleted_ == 0 && client_->one_in(5);
+    const bool is_largest = deleted_ == 0 && client_->one_in(5) && client_->offers("ListOffsets", 7);
     const WallMs time = is_largest ? std::ranges::max(records, {}, &ProbeRecord::timestamp).timestamp
                                    : client_->pick(records).timestamp;
     const ProbeRecord expected =
         *std::ranges::find_if(records, [&](const ProbeRecord& one) { return one.timestamp >= time; });
     const auto found = co_await log_.list_offset(is_largest ? wire::kMaxTimestamp : time);
     require(found.offset == expected.offset && found.timestamp == expected.timestamp &&
-                found.leader_epoch == expected.epoch,
+                epoch_or_written(found.leader_epoch, found.offset) == expected.epoch,
             kLogLookups,
             fmt::format("a lookup by time returned offset {} of epoch {} instead of {} of epoch {}", found.offset,
                         found.leader_epoch, expected.offset, expected.epoch));
@@ -218,6 +230,7 @@ class LogModel final : public Model {
     require(found.leader_epoch == epoch && found.end_offset == expected, kLogLookups,
             fmt::format("epoch {} ends at offset {}, but OffsetForLeaderEpoch returned {} of epoch {}", epoch, expected,
                         found.end_offset, found.leader_epoch));
+    if (!client_->offers("Fetch", 12)) co_return;
     const bool diverges = expected < end() && client_->one_in(2);
     const wire::FetchRequest::FetchPartition from{.fetch_offset = expected + (diverges ? 1 : 0),
                                                   .last_fetched_epoch = epoch};

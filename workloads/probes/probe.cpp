@@ -80,7 +80,7 @@ env::Task<> Probe::run() {
       const Violation violation{found->invariant, fmt::format("{}: {}", options.name, found->text), client_.now(),
                                 found->circumstance};
       const bool counts = co_await was_view_current(leaders);
-      if (counts) {
+      if (counts || found->is_certain) {
         violation_ = violation;
         co_return;
       }
@@ -142,7 +142,8 @@ env::Task<> Probe::observe(Model* model) {
         co_await require_same_leaders();
       co_return co_await model->observe();
     } catch (const Inconclusive&) {
-      if (!is_running_ || client_.now() > model->valid_until()) throw;
+      const bool may_be_forgotten = client_.is_foreign() && kind_.ends_with("-group");  // members need not be persisted
+      if (!is_running_ || may_be_forgotten || client_.now() > model->valid_until()) throw;
     }
     co_await client_.sleep(kRetryAfter);
   }

@@ -8,9 +8,13 @@ void require(bool condition, const char* invariant, const std::string& text) {
   if (!condition) throw Violation{invariant, text};
 }
 
-std::int16_t ProbeClient::supported(std::string_view api, std::int16_t version) const {
-  const auto newest = profile_.newest_versions.find(api.substr(0, api.rfind("Request")));
-  return newest == profile_.newest_versions.end() ? version : std::min(version, newest->second);
+std::int16_t BrokerProfile::supported(std::string_view api, std::int16_t version) const {
+  const auto newest = newest_versions.find(api.substr(0, api.rfind("Request")));
+  return newest == newest_versions.end() ? version : std::min(version, newest->second);
+}
+
+bool BrokerProfile::offers(std::string_view api, std::int16_t version) const {
+  return newest_versions.empty() || (newest_versions.contains(api) && supported(api, version) == version);
 }
 
 void ProbeClient::require_permission(ErrorCode error, const std::string& request) const {

@@ -25,6 +25,7 @@ struct Violation {
   std::string text;
   Instant at{};
   std::string circumstance{};  // what a known defect can be recognized by (situations/findings.py), or empty
+  bool is_certain = false;     // it holds whichever brokers lead
 };
 
 // The invariant of a Violation that is none: a user's cluster does not permit what the probe needs.
@@ -35,7 +36,12 @@ struct BrokerProfile {
   BrokerConfig config;
   bool is_ordeal = true;
   std::string guest_prefix;  // on a user's cluster: of every topic, group and transactional id that may be changed
-  std::map<std::string, std::int16_t, std::less<>> newest_versions;  // by API; one that is absent has no limit
+  std::map<std::string, std::int16_t, std::less<>> newest_versions;  // by API; if it is empty, there is no limit
+  bool is_foreign = false;       // neither Ordeal's broker nor Apache Kafka, so only the protocol may be assumed
+  bool has_short_timers = true;  // sessions may be short, and expired transactions are aborted at once
+
+  [[nodiscard]] std::int16_t supported(std::string_view api, std::int16_t version) const;  // it, or the newest before
+  [[nodiscard]] bool offers(std::string_view api, std::int16_t version) const;
 };
 
 // Brokers' clocks drift. A timer has surely not fired before the first of these, and surely after the second.
@@ -63,7 +69,14 @@ class ProbeClient {
   // Other clients may be at work, so nothing may put their data or the brokers' resources at risk.
   [[nodiscard]] bool is_guest() const { return !profile_.guest_prefix.empty(); }
   [[nodiscard]] std::string own_name(const std::string& name) const { return profile_.guest_prefix + name; }
-  [[nodiscard]] std::int16_t supported(std::string_view api, std::int16_t version) const;  // it, or the newest before
+  [[nodiscard]] bool is_foreign() const { return profile_.is_foreign; }
+  [[nodiscard]] bool has_short_timers() const { return profile_.has_short_timers; }
+  [[nodiscard]] std::int16_t supported(std::string_view api, std::int16_t version) const {
+    return profile_.supported(api, version);
+  }
+  [[nodiscard]] bool offers(std::string_view api, std::int16_t version = 0) const {
+    return profile_.offers(api, version);
+  }
   [[nodiscard]] ClusterView& view() const { return *view_; }
   [[nodiscard]] env::Env& env() const { return *env_; }
   [[nodiscard]] Random& random() const { return env_->random; }

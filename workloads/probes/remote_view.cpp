@@ -2,14 +2,15 @@
 
 #include <algorithm>
 
-#include "broker/wire/messages/metadata.h"
 #include "broker/wire/messages/offsets.h"
+#include "workloads/probes/admin.h"
 
 namespace ordeal::probes {
 namespace {
 
 constexpr Duration kViewTimeout = 1s;
-constexpr Duration kMetadataLag = 100ms;  // for a change to reach all brokers, and then their coordinators
+constexpr Duration kMetadataLag = 100ms;     // for a change to reach all brokers, and then their coordinators
+constexpr std::size_t kCoordinatorsMax = 8;  // more than one model uses
 
 bool have_same_partitions(const std::map<std::string, TopicView>& these,
                           const std::map<std::string, TopicView>& those) {
@@ -51,6 +52,15 @@ Leader RemoteView::leader_of(const TopicPartition& at) const {
   return leaders_.at(at);
 }
 
+std::optional<TopicPartition> RemoteView::stand_in(const std::string& topic, const std::string& key) {
+  if (!profile_.is_foreign) return std::nullopt;
+  TopicPartition at{fmt::format("{}({})", topic, key), 0};
+  if (std::ranges::count(coordinators_, at, &Coordinator::at) == 0)
+    coordinators_.push_back({at, {.key = key, .key_type = static_cast<std::int8_t>(topic == kTransactionTopic)}});
+  if (coordinators_.size() > kCoordinatorsMax) coordinators_.pop_front();
+  return at;
+}
+
 template <class Request>
 env::Task<typename Request::Response> RemoteView::call(NodeId node, Request request, std::int16_t version) {
   const Instant deadline = env_->scheduler.now() + kViewTimeout;
@@ -59,9 +69,9 @@ env::Task<typename Request::Response> RemoteView::call(NodeId node, Request requ
     const channel::ChannelOptions options{.client_id = "probe"};
     auto opened = co_await channel::KafkaChannel::open(*env_, endpoint(node), options, deadline);
     if (!opened) throw Inconclusive{};
-    channel = std::move(*opened);
+    if (std::exchange(channel, std::move(*opened)) && profile_.is_foreign) ++incarnation_;
   }
-  auto response = co_await channel->call(std::move(request), version, deadline);
+  auto response = co_await channel->call(std::move(request), profile_.supported(Request::kName, version), deadline);
   if (!response) throw Inconclusive{};
   co_return std::move(*response);
 }
@@ -90,7 +100,7 @@ env::Task<Leaders> RemoteView::acting(Leaders leaders) {
   for (const NodeId node : nodes()) {
     wire::ListOffsetsRequest request;
     for (const auto& [at, leader] : leaders) {
-      if (leader.node != node) continue;
+      if (leader.node != node || std::ranges::count(coordinators_, at, &Coordinator::at) > 0) continue;
       if (request.topics.empty() || request.topics.back().name != at.topic) request.topics.emplace_back(at.topic);
       const auto timestamp = has_internal_prefix(at.topic) ? wire::kLatestTimestamp : wire::kEarliestTimestamp;
       request.topics.back().partitions.push_back({at.partition, leader.epoch, timestamp});
@@ -100,6 +110,25 @@ env::Task<Leaders> RemoteView::acting(Leaders leaders) {
     for (const auto& topic : response.topics)
       for (const auto& one : topic.partitions)
         if (one.error_code == wire::ErrorCode::none) found.insert(leaders.extract({topic.name, one.partition_index}));
+  }
+  found.merge(co_await agreed_coordinators());
+  for (auto& [at, leader] : found) leader.incarnation = incarnation_;
+  co_return found;
+}
+
+env::Task<Leaders> RemoteView::agreed_coordinators() {
+  Leaders found;
+  for (Coordinator& coordinator : coordinators_) {
+    std::set<NodeId> named;
+    for (const NodeId node : nodes()) {
+      const auto response = co_await call(node, coordinator.request, 3);
+      named.insert(response.error_code == wire::ErrorCode::none ? response.node_id : kNoNode);
+    }
+    const NodeId node = *named.begin();
+    if (named.size() > 1 || !brokers_.contains(node)) continue;
+    if (const NodeId before = std::exchange(coordinator.node, node); before != kNoNode && before != node)
+      ++incarnation_;
+    found[coordinator.at] = {node, 0};
   }
   co_return found;
 }
@@ -125,7 +154,8 @@ env::Task<bool> RemoteView::refresh() {
 
 env::Task<bool> RemoteView::still_lead(Leaders leaders) {
   const Leaders found = co_await acting(leaders);
-  co_return found == leaders;
+  co_return std::ranges::all_of(
+      leaders, [&](const auto& entry) { return found.contains(entry.first) && found.at(entry.first) == entry.second; });
 }
 
 }  // namespace ordeal::probes

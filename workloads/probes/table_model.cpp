@@ -57,6 +57,8 @@ class TableModel final : public Model {
     const wire::FetchRequest::FetchPartition from{.fetch_offset = offset};
     const auto response = co_await log_.fetch(from, false, false);
     client_->expect_success(response.error_code, "ReplicaTables", "a fetch");
+    require(response.high_watermark > offset || client_->view().nodes().size() > 1, "LogContent",
+            fmt::format("the log ends at {}, but {} was acknowledged", response.high_watermark, offset));
     if (response.high_watermark <= offset) throw Inconclusive();  // a new leader has not heard from its followers
     const Fetched fetched = decode_batches(response);
     co_return !fetched.records.empty() && fetched.records.front().offset == offset;

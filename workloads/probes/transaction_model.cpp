@@ -26,7 +26,7 @@ class TransactionModel final : public Model {
         name_(options.name),
         is_v2_(options.transaction_version >= 2),
         ids_(options.transactional_ids),
-        timeout_(client_->one_in(3) && !client_->is_guest() ? kShortTransaction : 8s),
+        timeout_(client_->one_in(3) && client_->has_short_timers() ? kShortTransaction : 8s),
         offsets_(*client_, name_),
         logs_{{{{*client_, {topic_, 0}}}, {{*client_, {topic_, 1}}}}} {}
 
@@ -270,7 +270,7 @@ class TransactionModel final : public Model {
   env::Task<> send_late_marker(Producer* producer, Log* log) {
     const auto epoch = static_cast<ProducerEpoch>(producer->identity.epoch - (is_v2_ ? 0 : 1));
     if (uncommitted_in(*producer, *log).empty() || epoch < 0) co_return;
-    if (client_->is_guest() || client_->supported("WriteTxnMarkers", 2) < 2) co_return;
+    if (client_->is_guest() || client_->is_foreign() || !client_->offers("WriteTxnMarkers", 2)) co_return;
     const TopicPartition& at = log->requests.at();
     const wire::WriteTxnMarkersRequest request{{{producer->identity.id,
                                                  epoch,
@@ -359,6 +359,7 @@ class TransactionModel final : public Model {
 
   // What the tools for hanging transactions show (KIP-664).
   env::Task<> compare_description(Producer* producer) {
+    if (!client_->offers("DescribeTransactions") || !client_->offers("ListTransactions")) co_return;
     const wire::DescribeTransactionsRequest describe{{producer->id}};
     const auto described = (co_await client_->call(producer->coordinator, describe, 0)).transaction_states.at(0);
     client_->expect_success(described.error_code, kTxnResponses, "DescribeTransactions");

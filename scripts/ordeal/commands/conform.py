@@ -3,6 +3,7 @@
 import argparse
 import fnmatch
 import json
+import math
 import shlex
 import sys
 import tempfile
@@ -15,7 +16,8 @@ from ordeal.cli import Parser
 from ordeal.conform import access, cases, describe, generated, known, report, rounds, stage, stored
 from ordeal.conform.cases import Case
 from ordeal.conform.cluster import Cluster, External, Secured, Started
-from ordeal.conform.compare import differences
+from ordeal.conform.compare import Difference, differences
+from ordeal.defects import baseline
 from ordeal.errors import PASS, UNKNOWN, VIOLATION, usage
 from ordeal.kafka import schema
 from ordeal.targets.kafka import kafka_files
@@ -23,6 +25,7 @@ from ordeal.terminal import Terminal, count, seconds
 from ordeal.toolchain import build
 
 UNSUPPORTED_VERSION = 35
+NOT_RECORDED = ("GetTelemetrySubscriptions", "PushTelemetry")
 SHOWN = 20  # the number of differing test cases to print
 RERUN_MAX = 100  # the most test cases that are run a second time
 
@@ -30,13 +33,13 @@ RERUN_MAX = 100  # the most test cases that are run a second time
 def parser() -> Parser:
     p = Parser("conform", "Test a broker's protocol conformance. The command sends it the same requests that were sent to Apache Kafka, "
                         "and reports every field in which the responses differ. It uses recorded Kafka responses unless --fresh is given.",
-               "  ./ordeal conform\n  ./ordeal conform OffsetCommit 'generated/Fetch*'\n  ./ordeal conform --target external "
-               "--bootstrap localhost:9092\n"
-               "  ./ordeal conform --target mine.py --junit conform.xml")  # fmt: skip
+               "  ./ordeal conform\n  ./ordeal conform OffsetCommit 'generated/Fetch*'\n  ./ordeal conform --bootstrap localhost:9092\n"
+               "  ./ordeal conform --broker-command 'mybroker --listen {address}:{client}' --baseline baseline.txt --junit conform.xml")  # fmt: skip
     p.add_argument(
         "what", nargs="*", metavar="API|NAME", help="run only the test cases of these APIs, or with these names (* is a wildcard)"
     )
     targets.add_options(p)
+    baseline.add_option(p)
     p.add_argument("--fresh", "--live", action="store_true", help="start Apache Kafka instead of using its recorded responses (needs Java)")
     p.add_argument("--record", action="store_true", help="start Apache Kafka and record its responses")
     p.add_argument("--document", action="store_true", help="update the table of known differences in docs/broker/differences.md")
@@ -102,29 +105,29 @@ def run_on(
     name: str, options: dict[str, str], chosen: list[Case], terminal: Terminal, concurrency: int = rounds.CONCURRENCY
 ) -> rounds.Round:
     """Runs each test case on a cluster of the size that it needs."""
-    total = rounds.Round()
+    total, largest = rounds.Round(), targets.find(name).defaults_with(options).get("nodes", math.inf)
     for nodes, secured in sorted({(c.nodes, c.secured) for c in chosen}):
         some = [c for c in chosen if (c.nodes, c.secured) == (nodes, secured)]
         if secured and not can_secure(name, options):
             total.lacking |= dict.fromkeys((c.name for c in some), "a broker whose users and ACLs Ordeal sets up")
-            continue
-        with cluster(name, nodes, options, terminal, secured) as started:
-            one = rounds.run(some, started, terminal, concurrency)
-        total.title, total.took_s = one.title, total.took_s + one.took_s
-        for mine, more in ((total.setup_failures, one.setup_failures), (total.lacking, one.lacking)):
-            mine.update(more)
-        total.responses.update(one.responses)
+        elif nodes > largest:
+            total.lacking |= {c.name: rounds.lacks_brokers(c) for c in some}
+        elif total.is_broker_down:
+            total.setup_failures |= dict.fromkeys((c.name for c in some), rounds.AFTER_CRASH)
+        else:
+            with cluster(name, nodes, options, terminal, secured) as started:
+                total.add(rounds.run(some, started, terminal, concurrency))
     terminal.phase("test", f"{count(len(total.responses), 'test case')} against {total.title} in {seconds(total.took_s)}")
     return total
 
 
 def compare_brokers(arguments: argparse.Namespace, terminal: Terminal, everything: list[Case], chosen: list[Case]) -> int:
-    name = arguments.target or targets.DEFAULT
+    name = targets.chosen(arguments)
     options = targets.options_of(name, arguments)
     fresh = arguments.fresh or arguments.record
     if name != "external" or fresh:
         build.ensure(terminal, ("ordeal-nemesis", *(["ordeal-broker"] if name == targets.DEFAULT else [])))
-    if options.get("client_config"):
+    if options.keys() & {"client_config", "broker_command"}:
         build.ensure(terminal, ("ordeal-workload",))
     responses = stored.Stored()
     if not fresh or (arguments.record and stored.FILE.is_file()):
@@ -138,17 +141,18 @@ def compare_brokers(arguments: argparse.Namespace, terminal: Terminal, everythin
         other = run_on(name, options, some, terminal, concurrency)
         if some is chosen:  # a second round lacks the versions that were served
             other.lacking |= rejected_apis(some, responses, other)
-        return other, {c.name: classify(c, responses, other, known_differences) for c in some}
+        return other, {c.name: expected_by(arguments.baseline, classify(c, responses, other, known_differences)) for c in some}
 
     other, results = one_round(chosen, rounds.CONCURRENCY)
-    rerun = [c.case for c in results.values() if needs_rerun(c, known_differences)]
-    if 0 < len(rerun) <= RERUN_MAX:
+    rerun = [c.case for c in results.values() if needs_rerun(c, known_differences) and c.case.name not in other.crashes]
+    if 0 < len(rerun) <= RERUN_MAX and not other.is_broker_down:
         results |= one_round(rerun, 1)[1]
     if arguments.record:
         responses.keep({c.name for c in everything})
         terminal.phase("record", paths.shown(stored.FILE))
     given = {"target": arguments.target, **options}
-    flags = tuple(flag for key, value in given.items() if value for flag in ("--" + key.replace("_", "-"), value))
+    pairs = [(key, one) for key, value in given.items() for one in (value if isinstance(value, list) else [value]) if one]
+    flags = tuple(flag for key, value in pairs for flag in ("--" + key.replace("_", "-"), str(value)))
     return report_results(
         arguments, terminal, [replace(c, options=flags) for c in results.values()], known_differences, other, responses.version
     )
@@ -174,7 +178,12 @@ def needs_rerun(result: report.Result, known_differences: known.Known | None) ->
 def classify(one: Case, responses: stored.Stored, other: rounds.Round, known_differences: known.Known | None) -> report.Result:
     if one.name in other.lacking:
         return report.Result(one, report.LACKING, other.lacking[one.name])
+    if one.name in other.crashes:
+        crash = Difference(one.name, len(one.steps), "broker", "keeps serving", other.crashes[one.name])
+        return report.Result(one, report.DIFFERING, other.crashes[one.name], [crash], has_crashed=True)
     kafka = responses.find(one)
+    if kafka is None and not known_differences and one.api in NOT_RECORDED:
+        return report.Result(one, report.LACKING, "Apache Kafka does not advertise this API by default")
     if one.name in other.setup_failures or kafka is None:
         return report.Result(
             one, report.NOT_RUN, other.setup_failures.get(one.name) or "Kafka's response is not recorded: ./ordeal conform --record"
@@ -184,6 +193,15 @@ def classify(one: Case, responses: stored.Stored, other: rounds.Round, known_dif
     unexpected, expected = [d for d, why in found if not why], [(d, why) for d, why in found if why]
     state = report.DIFFERING if unexpected else report.KNOWN if expected else report.EQUAL
     return report.Result(one, state, "; ".join(dict.fromkeys(why for _, why in expected)), unexpected, expected, (kafka, mine))
+
+
+def expected_by(entries: list[str], result: report.Result) -> report.Result:
+    if not result.has_failed or not baseline.lists(entries, result.case.name):
+        return result
+    if result.state == report.NOT_RUN:
+        return replace(result, state=report.LACKING, why=f"{result.why} ({baseline.REASON})", is_expected=True)
+    expected = [*result.expected, *((one, baseline.REASON) for one in result.differences)]
+    return replace(result, state=report.KNOWN, why=baseline.REASON, differences=[], expected=expected, is_expected=True)
 
 
 def report_results(
@@ -196,7 +214,9 @@ def report_results(
 ) -> int:
     compared_names = {c.case.name for c in results if c.state in (report.EQUAL, report.DIFFERING, report.KNOWN)}
     unneeded = known_differences.unneeded(compared_names, (d for c in results for d, _ in c.expected)) if known_differences else []
-    differing = [c for c in results if c.state == report.DIFFERING]
+    differing = sorted((c for c in results if c.state == report.DIFFERING), key=lambda c: not c.has_crashed)
+    passed = [c.case.name for c in results if c.state in (report.EQUAL, report.KNOWN) and not c.is_expected]
+    fixed = baseline.gone(arguments.baseline, passed, [c.case.name for c in results if c.is_expected])
     grouped = report.grouped(differing)
     for result, versions in grouped if arguments.all else grouped[:SHOWN]:
         terminal.lines(report.describe(result, terminal, len(results) < SHOWN, versions))
@@ -205,6 +225,9 @@ def report_results(
     for entry in unneeded:
         terminal.line(f"  this known difference no longer occurs: {entry}")
     terminal.lines(report.table(results))
+    terminal.lines(f"  fixed, so the baseline no longer needs it: {entry}" for entry in fixed)
+    for why, names in report.crashes(differing).items():
+        terminal.line(f"  crash: {why}: {', '.join(names)}")
     not_run = [c for c in results if c.state == report.NOT_RUN]
     for why, times in Counter(c.why for c in not_run).most_common(SHOWN):
         first = next(c.case.name for c in not_run if c.why == why)
@@ -216,8 +239,12 @@ def report_results(
                   f"{count(len(differing), 'test case')} differ, {len(compared_names)} compared")  # fmt: skip
     if arguments.junit:
         report.write_junit(Path(arguments.junit), results, unneeded, other.took_s)
-    document = report.as_json(results, {"exit": code, "kafka": version, "other": other.title, "unneeded": unneeded})
+    document = report.as_json(results, {"exit": code, "kafka": version, "other": other.title, "unneeded": unneeded, "fixed": fixed})
     if arguments.json:
         print(json.dumps(document, ensure_ascii=False))
-    terminal.line(f"      report  {paths.shown(report.write_page(results, document, shlex.join([paths.COMMAND, *sys.argv[1:]])))}")
+    page = report.write_page(results, document, shlex.join([paths.COMMAND, *sys.argv[1:]]))
+    if failed := [c.case.name for c in results if c.has_failed and c.why != rounds.AFTER_CRASH and not known_differences]:
+        (file := page.with_name(baseline.FILE)).write_text(baseline.text_of(arguments.baseline, failed), encoding="utf-8")
+        terminal.line(f"      To fail only for new differences, keep a copy of {paths.shown(file)} and give it to --baseline.")
+    terminal.line(f"      report  {paths.shown(page)}")
     return code

@@ -47,6 +47,7 @@ class Spec:
     upgrade_to: str = ""  # the build that node.upgrade switches to: a Kafka version or an absolute path
     mutations: list[str] = field(default_factory=list)
     settings: dict[str, Any] = field(default_factory=dict)  # the broker settings given with --set
+    given_settings: list[str] = field(default_factory=list)  # the keys of those that the user or the plan has set
     workload_extra: dict[str, Any] = field(default_factory=dict)  # fields of the plan's workload that have no option
     script: dict[str, Any] = field(default_factory=dict)  # a scenario's script, which replaces the plan's steps (scenarios.py)
     app: dict[str, Any] = field(default_factory=dict)  # a user's program (app/declared/declaration.py)
@@ -71,6 +72,7 @@ class Spec:
     plan_sections: dict[str, Any] = field(default_factory=dict)  # those that a plan for one of the situations needs too
     situations_turned_off_by: str = ""  # the option because of which the default plan has none
     accepted_defects: list[str] = field(default_factory=list)
+    baseline: list[str] = field(default_factory=list)  # the entries of that file
     tolerates_other_defects: bool = False  # in a situation, a known defect fails the trial only if it breaks the named guarantee set
     awaits_rounds: bool = False  # no time was given, so the workload lasts until the rounds have run
     rounds: list[str] = field(default_factory=list)  # of the situations' faults, if the plan lists them

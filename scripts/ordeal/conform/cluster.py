@@ -1,23 +1,29 @@
 """The cluster under test: either the nodes of a target, started in a private network, or a cluster that is already running."""
 
 import contextlib
+import re
 import shutil
 import socket
+import time
 from dataclasses import replace
 from pathlib import Path
 from types import TracebackType
 
-from ordeal import credentials, layout, paths, targets
+from ordeal import credentials, paths, targets
 from ordeal.config.spec import Spec, cluster_spec
 from ordeal.conform import access
 from ordeal.conform.dynamic_quorum import DynamicQuorum
 from ordeal.errors import OrdealError
 from ordeal.kafka.admin import call, discover_brokers, endpoints
+from ordeal.kafka.connection import offered_apis
 from ordeal.targets.base import Target
+from ordeal.targets.started import StartedBrokers
 from ordeal.terminal import Terminal
-from ordeal.testbed import dialer, dialer_process
-from ordeal.testbed.nemesis import Nemesis, Refused
+from ordeal.testbed import dialer
+from ordeal.testbed.nemesis import exit_words
 
+EXIT_S, RETURN_S = 2, 10  # for the exit of a broker that no longer responds, and for an external one to be restarted
+CAUSE_OF_CRASH = re.compile(r"^panic: |panicked at |^fatal error: |\bFATAL\b|[Aa]ssertion .* failed|^Exception in thread ")
 # Every started broker gets these settings. Small internal topics load quickly, and short delays keep the test cases fast.
 SETTINGS = {
     "offsets.topic.num.partitions": "4",
@@ -59,6 +65,25 @@ class Cluster:
     def start(self, node: int) -> None:
         raise OrdealError("the brokers of an external cluster cannot be started")
 
+    def responds(self, node: int) -> bool:
+        try:
+            return bool(offered_apis(lambda: self.connect(node), self.title))
+        except OrdealError:
+            return False
+
+    def failure(self) -> str:
+        """Describes how a broker has failed, or returns an empty string if all respond."""
+        return next((f"broker {node} stopped responding" for node in self.brokers if not self.responds(node)), "")
+
+    def restart(self) -> bool:
+        """Returns whether the brokers serve again. Only its owner's supervisor can restart an external one."""
+        deadline = time.monotonic() + RETURN_S
+        while self.failure():
+            if time.monotonic() > deadline:
+                return False
+            time.sleep(0.2)
+        return True
+
 
 class External(Cluster):
     def __init__(self, bootstrap: str | None, client_config: str | None = None):
@@ -83,46 +108,51 @@ class Started(Cluster):
         self._opened = contextlib.ExitStack()
 
     def __enter__(self) -> "Started":
-        shutil.rmtree(self.directory, ignore_errors=True)
-        self.directory.mkdir(parents=True)
         self.target.make_ready(self.terminal)
-        self.target.prepare(self.directory)
         self.title = self.target.title
-        self.terminal.live("start", self.title)
-        self.nemesis = Nemesis(paths.binary("ordeal-nemesis"), self.directory / "nemesis.log")
-        try:
-            target, faults = self.target, str(self.directory / "faults.jsonl")
-            self.nemesis.call(
-                "setup", 60, nodes=target.hosts(), clients=[], quorum=target.quorum, controllers=target.controllers, faults=faults
-            )
-            self.dialer = self._opened.enter_context(dialer_process.opened(self.nemesis, self.directory))
-            for pending in [self.nemesis.send("spawn", **self.target.node(self.directory, n)) for n in self.target.servers()]:
-                pending.wait(self.target.start_s + 10)
-        except Refused as refused:
-            self._close()
-            raise OrdealError(f"{self.title} did not start: {refused}", f"logs: {paths.shown(self.directory)}") from refused
-        except BaseException:
-            self._close()
-            raise
-        self.brokers = {n: (self.target.address(n), layout.CLIENT_PORT) for n in self.target.nodes()}
+        self.brokers = {node: self.target.endpoint(node) for node in self.target.nodes()}
+        self._start_empty()
         return self
 
+    def _start_empty(self) -> None:
+        shutil.rmtree(self.directory, ignore_errors=True)
+        self.directory.mkdir(parents=True)
+        self.terminal.live("start", self.title)
+        self.running = self._opened.enter_context(StartedBrokers(self.target, self.directory))
+        self._killed: set[int] = set()
+
     def connect(self, node: int) -> socket.socket:
-        return self.dialer.connect(*self.brokers[node])
+        return self.running.dial(self.brokers[node], dialer.CONNECT_S)
 
     def kill(self, node: int) -> None:
-        self.nemesis.call("stop", 60, id=f"n{node}", signal="KILL")
+        self._killed.add(node)
+        self.running.kill(node)
 
     def start(self, node: int) -> None:
-        self.nemesis.call("spawn", self.target.start_s + 10, **self.target.node(self.directory, node))
+        self.running.start(node)
+        self._killed.discard(node)
 
-    def _close(self) -> None:
-        self.nemesis.close()
-        self.target.close()
+    def failure(self) -> str:
+        if not (silent := [node for node in self.brokers.keys() - self._killed if not self.responds(node)]):
+            return ""
+        deadline = time.monotonic() + EXIT_S
+        while not (exits := self.running.exits()) and time.monotonic() < deadline:
+            time.sleep(0.01)
+        for node, event in exits.items():
+            log = self.target.log(self.directory, node).read_text(errors="replace")
+            lines = log.strip().splitlines()
+            causes = [line for line in lines if CAUSE_OF_CRASH.search(line)] or lines
+            return f"broker {node} exited with {exit_words(event)}" + (f" ({causes[-1].strip()[:200]})" if causes else "")
+        return f"broker {silent[0]} stopped responding"
+
+    def restart(self) -> bool:
+        """The brokers get empty directories, because the repeated test cases use the same names."""
         self._opened.close()
+        self._start_empty()
+        return True
 
     def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None) -> None:
-        self._close()
+        self._opened.close()
         if kind is None:  # after an error, the logs are needed
             with contextlib.suppress(OSError):
                 shutil.rmtree(self.directory)
@@ -135,16 +165,15 @@ class Secured(Started):
         super().__init__(name, 1, options, directory, terminal)
         self.target.spec.settings |= access.broker_settings()
 
-    def __enter__(self) -> "Secured":
-        super().__enter__()
+    def _start_empty(self) -> None:
+        super()._start_empty()
         try:
             created = call(self.brokers[1], "CreateAcls", 3, {"Creations": list(access.acls())}, dial=lambda *_: self.connect(1))
             if failed := [result for result in created["Results"] if result["ErrorCode"]]:
                 raise OrdealError(f"{self.title} rejected an ACL: {failed[0]}", f"logs: {paths.shown(self.directory)}")
         except BaseException:
-            self._close()
+            self._opened.close()
             raise
-        return self
 
     def connect(self, node: int) -> socket.socket:
         return self.connect_as(node, access.ADMIN)
@@ -152,4 +181,4 @@ class Secured(Started):
     def connect_as(self, node: int, user: str) -> socket.socket:
         host, port = self.brokers[node]
         at = (host, access.ANONYMOUS_PORT if user == access.ANONYMOUS else port)
-        return access.security_of(user).secure(self.dialer.connect(*at), at)
+        return access.security_of(user).secure(self.running.dial(at, dialer.CONNECT_S), at)

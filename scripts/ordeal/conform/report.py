@@ -32,6 +32,12 @@ class Result:
     expected: list[tuple[Difference, str]] = field(default_factory=list)
     responses: tuple[list[dict[str, Any]], list[dict[str, Any]]] = ([], [])  # Kafka's, then the other broker's
     options: tuple[str, ...] = ()  # the command-line options that select the broker
+    has_crashed: bool = False  # the broker
+    is_expected: bool = False  # it has failed, and the baseline lists it
+
+    @property
+    def has_failed(self) -> bool:
+        return self.state in (DIFFERING, NOT_RUN)
 
     @property
     def again(self) -> str:
@@ -67,6 +73,14 @@ def grouped(results: list[Result]) -> list[tuple[Result, str]]:
     return [(group[-1], ranges([c.case.version for c in group[:-1]])) for group in groups.values()]
 
 
+def crashes(results: Iterable[Result]) -> dict[str, list[str]]:
+    """Returns the test cases by the way in which they have crashed the broker."""
+    found: dict[str, list[str]] = {}
+    for result in (one for one in results if one.has_crashed):
+        found.setdefault(result.why, []).append(result.case.name)
+    return found
+
+
 def describe(result: Result, terminal: Terminal, both: bool, versions: str = "") -> list[str]:
     """Returns lines with the steps of the test case, its differences, and the command that repeats it.
 
@@ -77,7 +91,7 @@ def describe(result: Result, terminal: Terminal, both: bool, versions: str = "")
     for number, step in enumerate(result.case.steps, 1):
         lines.append(f"  {number}. {step.describe()}")
         here = [d for d in result.differences if d.step == number]
-        if both and here:
+        if both and here and not result.has_crashed:
             for name, responses in zip(("Kafka", "other"), result.responses):
                 outcome = responses[places[number]] if places[number] < len(responses) else {"ended": "nothing"}
                 lines.append(f"       {name}  {_value(outcome.get('answer', outcome.get('ended')))}")

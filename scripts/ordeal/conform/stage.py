@@ -11,11 +11,13 @@ from ordeal.conform.cluster import Cluster
 from ordeal.kafka import codec, schema
 from ordeal.kafka import primitives as raw
 from ordeal.kafka.connection import Connection, Disconnected, NoResponse, offered_apis
+from ordeal.kafka.error_codes import RETRIABLE, Error, name_of
 from ordeal.kafka.primitives import Malformed
+from ordeal.terminal import Terminal
 
 TOPIC, PARTITIONS, RECORDS = "stage", 2, 10
 READY_S, PAUSE_S = 60.0, 0.02
-NOT_RETRIABLE = {-1, 17, 29, 31, 35, 36, 40, 42, 44}  # errors that a retry cannot fix
+WHILE_STARTING = RETRIABLE | {Error.INVALID_REPLICATION_FACTOR}  # until every broker is registered
 PROBES = 16  # enough names to reach every partition of an internal topic
 STAMP = 1_700_000_000_000  # the timestamp of the first record; later ones are a second apart
 
@@ -36,16 +38,21 @@ class Stage:
         self.topic_id = ""  # empty if the topic could not be created
         self.missing = ""  # why the topic could not be created
         self._link: Connection
+        self._terminal: Terminal | None = None  # shows what the preparation is waiting for
 
-    def _load_internal_topics(self) -> None:
-        """Triggers the creation of the internal topics, and waits until each of their partitions is loaded."""
+    def _load_coordinators(self, key_type: int, api: str, version: int, request: Callable[[str], codec.Values]) -> None:
+        """Triggers the creation of an internal topic, and waits until each of its partitions is loaded."""
         for number in range(PROBES):
             name = f"warm-{number}{self.run}"
-            self._request("FindCoordinator", 3, {"Key": name, "KeyType": 0})
-            self._request("FindCoordinator", 3, {"Key": name, "KeyType": 1})
+            self._request("FindCoordinator", 3, {"Key": name, "KeyType": key_type})
             if len(self._cluster.brokers) == 1:
-                self._request("OffsetFetch", 7, {"GroupId": name, "Topics": None})
-                self._request("InitProducerId", 4, {"TransactionalId": name, "TransactionTimeoutMs": 60000})
+                self._request(api, version, request(name))
+
+    def _load_groups(self) -> None:
+        self._load_coordinators(0, "OffsetFetch", 7, lambda name: {"GroupId": name, "Topics": None})
+
+    def _load_transactions(self) -> None:
+        self._load_coordinators(1, "InitProducerId", 4, lambda name: {"TransactionalId": name, "TransactionTimeoutMs": 60000})
 
     def _set_minimum(self) -> None:
         """A new Kafka cluster sets this default itself. Without it, every response with topic settings would differ."""
@@ -53,11 +60,12 @@ class Stage:
             for_all = {"ResourceType": 4, "ResourceName": "", "Configs": [{"Name": "min.insync.replicas", "Value": "1"}]}
             self._request("IncrementalAlterConfigs", 1, {"Resources": [for_all]})
 
-    def prepare(self) -> None:
-        """Prepares the cluster. A failure affects only the test cases that need the missing part."""
-        self._attempt(self._load_internal_topics)
-        self._attempt(self._set_minimum)
-        self.missing = self._attempt(self._create_topic)
+    def prepare(self, terminal: Terminal | None = None) -> list[str]:
+        """Prepares the cluster, and returns what has failed. That affects only the test cases that need the missing part."""
+        self._terminal = terminal
+        problems = [self._attempt(work) for work in (self._load_groups, self._load_transactions, self._set_minimum, self._create_topic)]
+        self.missing, self._terminal = problems[-1], None
+        return list(filter(None, problems))
 
     def _attempt(self, work: Callable[[], None]) -> str:
         """Runs `work` on a new connection, and returns the error message or an empty string."""
@@ -118,8 +126,10 @@ class Stage:
             response = link.receive(READY_S)
             if not (errors := error_codes(response) - {0}):
                 return response
-            if time.monotonic() > until or errors & NOT_RETRIABLE:
-                raise NotReady(f"{name} failed with error {min(errors)}")
+            if time.monotonic() > until or not errors <= WHILE_STARTING:
+                raise NotReady(f"{name} failed with {name_of(min(errors - WHILE_STARTING or errors))}")
+            if self._terminal:
+                self._terminal.live("start", f"{name} still returns {name_of(min(errors))}")
             time.sleep(PAUSE_S)
 
 

@@ -1,14 +1,16 @@
 """Decides whether a violation is a known defect of the tested broker, and whether the trial accepts it."""
 
 import re
-from collections.abc import Collection, Mapping
-from dataclasses import dataclass
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any, Self
 
+from ordeal.defects import baseline
 from ordeal.defects.finding import Finding
 from ordeal.defects.kafka_logs import KafkaLogs
 from ordeal.defects.table import KNOWN_DEFECTS, NEWEST, Defect
+from ordeal.kafka.survey import OTHER
 
 ALL_KNOWN = "known"  # as a value of --accept
 ORDEAL, KAFKA = "ordeal", "kafka"
@@ -21,7 +23,7 @@ class Explanation:
     defect: str = ""  # the known defect, if the violation is one
     resembles: str = ""  # otherwise a defect whose evidence it has
     difference: str = ""  # why it is not that defect
-    accepted_by: str = ""  # the option that makes it no failure
+    accepted_by: str = ""  # the option or the baseline that makes it no failure
 
     def name_of(self, finding: Finding) -> str:
         return self.defect or finding.name()
@@ -30,12 +32,16 @@ class Explanation:
 class Explainer:
     """It is not thread-safe."""
 
-    def __init__(self, run: Path, software: str, accepted: Collection[str] = (), guarantee: str | None = None):
-        """`software` is `ordeal`, or `kafka` and the releases in use, or empty if only the logs can identify the brokers.
+    def __init__(
+        self, run: Path, software: str, accepted: Collection[str] = (), guarantee: str | None = None, expected: Sequence[str] = ()
+    ):
+        """`software` is `ordeal`, or `kafka` and the releases in use, or `other`, or empty if only the logs can identify the brokers.
 
         With a `guarantee`, which lists sets with commas, a situation fails only for those known defects that break one of them.
+        `expected` has the entries of a baseline.
         """
         self.logs, self._accepted, self._guarantee = KafkaLogs(run), accepted, guarantee
+        self.expected = expected
         self._software, *self._releases = software.split() or [""]
 
     @classmethod
@@ -48,8 +54,13 @@ class Explainer:
             software = " ".join([KAFKA, versions.get("kafka", ""), *versions.get("upgraded to", "").split()[:1]])
         else:
             software = trial.get("software", "")
-        is_tolerant = trial.get("spec", {}).get("tolerates_other_defects")
-        return cls(run, software, accepted, (promise or trial.get("promises", "")) if is_tolerant else None)
+        spec = trial.get("spec", {})
+        guarantee = (promise or trial.get("promises", "")) if spec.get("tolerates_other_defects") else None
+        return cls(run, software, accepted, guarantee, spec.get("baseline", ()))
+
+    @property
+    def is_foreign(self) -> bool:
+        return self._software == OTHER and not self.logs.versions
 
     def releases(self) -> list[str]:
         """Returns the releases of Apache Kafka that the brokers run. A cluster reports only its minor release, but logs the patch too."""
@@ -62,12 +73,17 @@ class Explainer:
 
     def explain(self, finding: Finding) -> Explanation:
         """The logs must have been read."""
+        found = self._match(finding)
+        is_expected = not found.accepted_by and baseline.lists(self.expected, found.name_of(finding))
+        return replace(found, accepted_by=baseline.REASON) if is_expected else found
+
+    def _match(self, finding: Finding) -> Explanation:
         matches = [defect for defect in KNOWN_DEFECTS.values() if defect.explains(finding, self.logs)]
         for defect in matches:
             is_on_record, is_named = self._is_on_record(defect), defect.name in self._accepted
             if is_on_record or (is_on_record is None and is_named):
                 return Explanation(defect.name, accepted_by=self._accepted_by(defect, finding))
-        if not matches:
+        if not matches or self.is_foreign:
             return Explanation()
         difference = f"that is on record for Apache Kafka {matches[0].releases()}, and not for {self.title()}"
         return Explanation(resembles=matches[0].name, difference=difference)

@@ -42,7 +42,7 @@ def reduce(case: Case, fails: Fails, are_rounds_minimal: bool = False) -> Case:
         return case if left == items else build(left)
 
     if names := case.get("situations"):
-        names = [one for name in names for one in (catalog.AREAS if name == "all" else [name]) if one != "replication"]
+        names = [one for name in names for one in (catalog.AREAS if name == "all" else [name]) if one not in ("replication", "features")]
         case = reduced(names, lambda left: case.with_value("situations", left or ["replication"])) if len(names) > 1 else case
     case = reduced(list((case.get("cluster.config") or {}).items()), lambda left: case.with_value("cluster.config", dict(left)))
     if case.get("rounds") and not are_rounds_minimal:

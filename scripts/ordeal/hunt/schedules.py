@@ -135,7 +135,7 @@ def _clients(spec: Spec, kafka: KafkaBroker | None) -> list[Row]:
 
 
 def _situations(chance: random.Random, theme: str, exhausted: Collection[str]) -> list[str]:
-    areas = [area for area in catalog.AREAS if area != REPLICATION and not (theme and area == "probes")]
+    areas = [area for area in catalog.AREAS if area not in (REPLICATION, "features") and not (theme and area == "probes")]
     favored = AREAS_OF_LOGS if theme == TIERED_STORAGE else FAVORED_AREAS
     areas = [area for area in areas if theme not in WITHOUT_EPISODES and chance.random() < (0.5 if area in favored else 0.25)]
     return [name for area in areas for name in catalog.AREAS[area] if name not in exhausted or chance.random() < 0.2] or [REPLICATION]

@@ -9,7 +9,7 @@ from collections.abc import Callable, Collection, Mapping
 
 from ordeal.errors import OrdealError, usage
 from ordeal.kafka import codec, schema
-from ordeal.kafka.connection import Connection, Disconnected, NoResponse
+from ordeal.kafka.connection import Connection, Disconnected, NoResponse, offered_apis
 from ordeal.kafka.error_codes import Error
 from ordeal.kafka.primitives import Malformed
 from ordeal.kafka.security import LoginFailed
@@ -73,6 +73,12 @@ def discover_brokers(
         failures.append(f"{host}:{port}: its metadata lists no broker")
     hint = "check that the cluster is running and reachable from here; with TLS or SASL, add --client-config"
     raise OrdealError("no broker of the cluster responds", hint, detail="\n".join(failures))
+
+
+def served(broker: Endpoint, dial: Dial = socket.create_connection) -> dict[str, schema.Range]:
+    """Returns the versions that a broker advertises, by the name of the API."""
+    offered = offered_apis(lambda: dial(broker, DISCOVERY_S), f"the broker at {address_text(broker)}")
+    return {name: offered[api.key] for name, api in schema.apis().items() if api.key in offered}
 
 
 def _reason(error: BaseException) -> str:

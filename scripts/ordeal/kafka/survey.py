@@ -8,6 +8,7 @@ from ordeal.kafka.codec import Values
 
 Call = Callable[[str, int, Values], Values]  # sends a request, by its name and version, to one broker
 TOPIC, BROKER = 2, 4  # the resource types of DescribeConfigs
+OTHER = "other"  # a broker that is neither Ordeal's nor Apache Kafka
 OF_THE_TOPIC = 1  # a ConfigSource
 MIN_ISR, UNCLEAN, FLUSH = DURABILITY = ("min.insync.replicas", "unclean.leader.election.enable", "flush.messages")
 # The highest level of metadata.version that each minor release of Apache Kafka supports.
@@ -52,10 +53,12 @@ def number(settings: dict[str, str], key: str) -> int:
 
 
 def software(call: Call, settings: dict[str, str]) -> str:
-    """Returns `ordeal`, or `kafka` and its minor release, or an empty string if the broker's responses do not identify it."""
+    """Returns `ordeal`, or `kafka` and its minor release, or OTHER, or an empty string if the broker's responses do not identify it."""
     if any(key.startswith("ordeal.") for key in settings):
         return "ordeal"
-    if "log.cleaner.dedupe.buffer.size" not in settings or not settings.get("process.roles"):
+    if "log.cleaner.dedupe.buffer.size" not in settings:
+        return OTHER if settings else ""
+    if not settings.get("process.roles"):
         return ""
     features = call("ApiVersions", 3, {"ClientSoftwareName": "ordeal", "ClientSoftwareVersion": "1"}).get("SupportedFeatures", ())
     release = RELEASES.get({row["Name"]: row["MaxVersion"] for row in features}.get("metadata.version", 0))

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Collection, Iterable
 
-from ordeal.situations import composed, faults, probes, rounds
+from ordeal.situations import composed, faults, features, probes, rounds
 from ordeal.situations.episode import TOPIC_PREFIX, Episode
 from ordeal.situations.episodes import cleanup, idempotence, membership, offsets, readers, share_groups, topics, transactions
 from ordeal.situations.replication import model, wire
@@ -22,6 +22,7 @@ AREAS = {
     **{area: {name_of(one): str(one.__doc__) for one in module.SITUATIONS} for area, module in _AREAS.items()},
     "search": {name: text for name, (_, text) in SUBJECTS.items()},
     "probes": probes.SITUATIONS,
+    features.AREA: features.SITUATIONS,
 }
 DESCRIPTIONS = {name: text for area in AREAS.values() for name, text in area.items()}
 ROUNDS = {name_of(one): str(one.__doc__) for one in rounds.ALL}
@@ -30,7 +31,7 @@ FAULTS = faults.ALL
 PREFIXES = (TOPIC_PREFIX, probes.PREFIX, "probe.")  # of all their topics, groups and transactional ids
 DELETED = [
     f"{wire.TOPIC}.",
-    *(f"{TOPIC_PREFIX}{name}." for name in (*AREAS["topics"], *SUBJECTS)),
+    *(f"{TOPIC_PREFIX}{name}." for name in (*AREAS["topics"], *SUBJECTS, features.NAME)),
 ]  # the prefixes of topics that do not last
 NAMES = ("all", *AREAS, *DESCRIPTIONS)
 

@@ -44,7 +44,8 @@ def needs_of(
         with contextlib.closing(episode_of(form.with_only(dimensions))) as episode:
             episode.is_cancelled = lambda: time.monotonic() > deadline
             try:
-                work(episode)
+                with episode.expecting_fields():
+                    work(episode)
             except Violation as violation:
                 return violation.property
             except Unserved as reason:

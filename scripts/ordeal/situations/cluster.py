@@ -56,6 +56,7 @@ class Cluster:
         self.pace = Pace()
         self.has_short_timers = False  # the brokers are known to apply the settings of the situations
         self.is_reference = True  # the brokers are Ordeal's own, with which the search compares others
+        self.is_foreign = False  # they are neither Ordeal's nor Apache Kafka, so they need not have its internal topics
         self.given_settings: Mapping[str, str] = {}  # that may differ from the defaults
         self.absent: frozenset[int] = frozenset()  # down, paused or isolated, so their metadata may be stale
         self._absences: Counter[int] = Counter()
@@ -63,7 +64,7 @@ class Cluster:
         self.restarts: Counter[int] = Counter()
         self.guest_prefix = ""  # on a cluster that the trial does not control: the prefix of everything that may be changed
         self.outages = 0  # of all brokers at once
-        self.failing_controller = 0  # the active controller, shortly before it is isolated
+        self.failing_controllers: tuple[int, ...] = ()  # the active one, shortly before it is isolated
         self.are_verifications_late = False
         self.zookeeper: ZooKeeper | None = None  # only if the trial has started it
         self.effects: Counter[str] = Counter()  # by what was attempted and no nemesis verifies: how often it took effect
@@ -84,6 +85,7 @@ class Cluster:
         self._deleted_ids: set[str] = set()
         self._controller = self.nodes[0]
         self._lock = threading.Lock()
+        self._unusable: dict[str, str] = {}  # why, by the name of an advertised API
         self._apis = offered_apis(lambda: dial(brokers[self.nodes[0]], TIMEOUT_S), f"broker n{self.nodes[0]}")
         self.newest_versions = {name: self._apis[api.key].last for name, api in schema.apis().items() if api.key in self._apis}
         self.uses_zookeeper = LEADER_AND_ISR in self._apis
@@ -133,6 +135,9 @@ class Cluster:
 
     def version(self, name: str) -> int:
         """Returns the version that requests use by default, or -1."""
+        return -1 if name in self._unusable else self.advertised_version(name)
+
+    def advertised_version(self, name: str) -> int:
         api = schema.find(name)
         offered = self._apis.get(api.key, schema.NONE)
         return max((one for one in api.versions if one in offered and one <= NEWEST.get(name, one)), default=-1)
@@ -142,7 +147,17 @@ class Cluster:
 
     def need(self, name: str, version: int = 0) -> None:
         if self.version(name) < version:
-            raise Unsupported(f"the brokers do not support {name}{f' version {version}' if version else ''}")
+            lack = self._unusable.get(name) or f"do not support {name}{f' version {version}' if version else ''}"
+            raise Unsupported(f"the brokers {lack}")
+
+    def need_brokers(self, count: int) -> None:
+        if len(self.nodes) < count:
+            raise Unsupported(f"it needs {count} brokers")
+
+    def stop_using(self, api: str, why: str) -> None:
+        """`why` continues the words "the brokers"."""
+        self._unusable[api] = why
+        self.newest_versions.pop(api, None)
 
     def call(self, node: int, name: str, request: codec.Values, version: int | None = None, as_broker: bool = False) -> codec.Values:
         """Sends one request. A failed connection gives a response that has only the error NETWORK_EXCEPTION."""
@@ -205,7 +220,7 @@ class Cluster:
         if self.has_metadata_log and self.version("DescribeQuorum") >= 0:
             request = {"Topics": [{"TopicName": "__cluster_metadata", "Partitions": [{"PartitionIndex": 0}]}]}
             for topic in self.call(self.any_node(), "DescribeQuorum", request).get("Topics", ()):
-                if (leader := int(only(topic, "Partitions")["LeaderId"])) > 0:
+                if (leader := int(only(topic, "Partitions")["LeaderId"])) >= 0:
                     return leader
         return self.controller()
 
@@ -252,6 +267,11 @@ class Cluster:
     def dates_metadata(self) -> bool:
         """Whether an ISR of a known age can be read."""
         return self.has_metadata_log or bool(self.zookeeper)
+
+    @property
+    def orders_changes(self) -> bool:
+        """Whether each broker applies administrative changes in the order in which they were accepted."""
+        return self.has_metadata_log or (self.is_foreign and len(self.nodes) == 1)
 
     @property
     def reassigns(self) -> bool:

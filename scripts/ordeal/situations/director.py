@@ -17,6 +17,7 @@ from ordeal.situations.cluster import Cluster
 from ordeal.situations.composed import ComposedRounds
 from ordeal.situations.episode import Episode
 from ordeal.situations.faults import MESSAGE, Injector
+from ordeal.situations.features import Features
 from ordeal.situations.journal import Journal
 from ordeal.situations.minimization import minimize
 from ordeal.situations.outcomes import NotReached, NoValidResponse, Violation
@@ -26,7 +27,7 @@ from ordeal.situations.replication.checks import COMPARED
 from ordeal.situations.replication.comparison import Comparison
 from ordeal.situations.replication.inspection import Inspection
 from ordeal.situations.replication.walk import WRITERS, Walk
-from ordeal.situations.rounds import Rounds, TimeIsUp, order
+from ordeal.situations.rounds import Rounds, TimeIsUp, order, per_pass
 from ordeal.situations.search.schedule import GenerationSchedule
 from ordeal.situations.search.search import Search
 from ordeal.testbed.nemesis import Refused
@@ -36,6 +37,7 @@ SERVED_SHARE = 0.6  # of the time, at least, the workload's writes are acknowled
 CALM_START_S, CALM_START_MAX_S = 1, 4  # the walk learns how followers respond; beyond that, the first fault waits for the episodes
 CALM_SHARE = 2 / 3  # of the situations, whose first episode ends before the first fault; the others are slow, or wait for a fault
 REST_MAX_S = 5
+FIRST_WRITE_S = 30
 WALK_PAUSE_S = 0.3  # the walk leaves the CPUs to a generation of the search
 COMPARISON_S, STALLED_MAX = 1.5, 3  # a listed round waits no longer for its comparison, and not for this many partitions
 
@@ -63,6 +65,9 @@ class Director:
         self, situations: Collection[str], injector: Injector, servers: list[int], rounds: int = 0, searches_first: bool = True
     ) -> None:
         """Without a schedule, the faults end after this number of `rounds`, unless it is 0."""
+        if self._cluster.is_foreign:
+            (features := Features(self._cluster, self._journal)).try_all()
+            self._threads.append(self._thread(self._confirm, features))
         # The deletion of a tiered topic can block Apache Kafka for minutes (docs/evidence/findings.md), which would stall every episode.
         self._keeps_topics = self._cluster.has_tiered_storage and not catalog.EPISODES.keys().isdisjoint(situations)
         self._pursuits = [Pursuit(self._cluster, self._journal, self._seed, name) for name in situations if name in catalog.EPISODES]
@@ -71,7 +76,7 @@ class Director:
         search = Search(self._cluster, self._journal, self._seed, situations, is_alone=not self._pursuits)
         if not self._cluster.guest_prefix:
             self.has_rounds_left, composed_rounds = True, ComposedRounds(injector, self._cluster, self._seed, servers)
-            self._generations.start(search, min(len(self._schedule) or math.inf, len(composed_rounds.available)), searches_first)
+            self._generations.start(search, min(len(self._schedule) or math.inf, per_pass(composed_rounds.available)), searches_first)
             self.is_searching_alone = bool(self._pursuits) and self._generations.is_due(0)
             self._threads.append(self._thread(self._inject, composed_rounds, rounds))
         self._threads += [self._thread(self._pursue, pursuit) for pursuit in self._pursuits]
@@ -124,6 +129,11 @@ class Director:
         thread = threading.Thread(target=run, daemon=True)
         thread.start()
         return thread
+
+    def _confirm(self, features: Features) -> None:
+        self._recovered.wait()
+        if self._cluster.calm_since is not None:
+            features.confirm()
 
     def _pursue(self, pursuit: Pursuit) -> None:
         self._workload_began.wait()
@@ -182,7 +192,9 @@ class Director:
 
     def _walk(self, rounds: ComposedRounds, topic: str, calm_s: float, names: Iterable[str]) -> Walk:
         """Runs rounds beside a new walk. If that cannot begin, no further round runs."""
-        episode = Episode(self._cluster, topic, self._seed)
+        episode, pace = Episode(self._cluster, topic, self._seed), self._cluster.pace
+        deadline = pace.now() + FIRST_WRITE_S * self._cluster.time_scale
+        episode.is_cancelled = lambda: self.is_searching_alone and pace.now() > deadline  # the trial's time has not begun
         try:
             walk = rounds.walk = self._patiently(functools.partial(Walk, episode, self._journal))
             if MESSAGE in rounds.injector.verbs:
@@ -194,6 +206,7 @@ class Director:
         except NotReached as reason:
             self._journal.record_missed(COMPARED, str(reason))
             raise TimeIsUp from reason
+        episode.is_cancelled = bool
         try:
             with self._walking(walk), contextlib.ExitStack() as healing:
                 healing.callback(rounds.injector.await_heals)

@@ -82,16 +82,16 @@ class Interruption:
         self._thread = threading.current_thread()  # the episode's requests in the background race with each other on purpose
 
     def before_request(self, to: Destination) -> None:
-        episode = self._episode
+        episode, cluster = self._episode, self._episode.cluster
         if self._has_begun or episode.requests < self._first_request or threading.current_thread() is not self._thread:
             return
-        if not isinstance(to, Partition | Coordinator) or (isinstance(to, Coordinator) and episode.cluster.guest_prefix):
+        if not isinstance(to, Partition | Coordinator) or (isinstance(to, Coordinator) and (cluster.guest_prefix or cluster.is_foreign)):
             return
         if self._disturbance in OF_ANY_LEADER:
             if episode.has_been_served(to) and self._replicas_of(to) > 1:
                 self._begin()
                 OF_ANY_LEADER[self._disturbance](episode, to)
-        elif isinstance(to, Partition) and self._replicas_of(to) >= min(REPLICAS, len(episode.cluster.nodes)):
+        elif isinstance(to, Partition) and self._replicas_of(to) >= min(REPLICAS, len(cluster.nodes)):
             self._begin()
             OF_OWN_PARTITION[self._disturbance](episode, to)
 

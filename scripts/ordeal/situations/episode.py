@@ -2,11 +2,12 @@
 under all of them: an episode that cannot know an outcome raises NotReached.
 """
 
+import contextlib
 import functools
 import random
 import time
 from collections import defaultdict, deque
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
 from dataclasses import dataclass
 from typing import NamedTuple, TypeVar
@@ -28,6 +29,8 @@ LONG_STALL_S, LONG_STALL_ATTEMPTS = 45, 5  # if each attempt waits for a timeout
 EXPLAINED_STALL_S = 1  # if the brokers have logged a defect that explains the stall
 TIMEOUT_FIELDS = ("TimeoutMs", "timeoutMs")
 RESTART_WAIT_S = 10
+FORGOTTEN_S = 3
+UNCONFIGURED_S = 3  # at least, for an effect that unknown timers may put off for hours
 WAIT_FOR_MEMBERS = ("JoinGroup", "SyncGroup")
 WITHOUT_REPLICA = (Error.NOT_LEADER_OR_FOLLOWER, Error.UNKNOWN_TOPIC_OR_PARTITION, Error.REPLICA_NOT_AVAILABLE)
 STEPS_KEPT = 40
@@ -108,6 +111,7 @@ class Episode:
         self.is_known_defect: Callable[[Violation], bool] = lambda _: False
         self._coordinators: dict[Coordinator, int] = {}
         self._informants: dict[Coordinator, int] = {}  # the latest coordinators, which cannot name an earlier one
+        self._unlisted: dict[str, tuple[float, int]] = {}  # by topic: since when, and the number of failures until then
         self._former_leaders: dict[Partition, int] = {}
         self._threads = ThreadPoolExecutor(4)
         self._began_ns = time.monotonic_ns()
@@ -176,7 +180,17 @@ class Episode:
 
     def until_configured(self, done: Callable[[], Result | None], missing: str) -> Result:
         """Waits for an effect that needs the trial's broker settings or permissions, which other clusters may lack."""
-        return self.until(done, (Overdue if self.cluster.has_short_timers else NotReached)(missing))
+        cluster = self.cluster
+        if cluster.has_short_timers:
+            return self.until(done, Overdue(missing))
+        deadline = cluster.pace.now() + UNCONFIGURED_S * cluster.time_scale
+
+        def done_in_time() -> Result | None:
+            if cluster.faults_over.is_set() and cluster.pace.now() > deadline:
+                raise Unsupported(f"{missing} during the trial, which the brokers' own settings may explain")
+            return done()
+
+        return self.until(done_in_time, NotReached(missing))
 
     def during_faults(self, found: Callable[[], Result | None], what: str) -> Result:
         """Waits for something that only a round of faults brings about."""
@@ -222,9 +236,34 @@ class Episode:
             if reply.error not in RETRIABLE:
                 return reply
             self._route(to, refresh=True)
+            if isinstance(to, Partition) and self.cluster.is_foreign:
+                self._require_listed(to.topic)
             return reply if count == attempts else None
 
         return self.until(attempt, Violation("stalled", f"a request kept failing although the cluster was healthy: {what}"))
+
+    def _require_listed(self, topic: str) -> None:
+        """Names the cause of a stall early, if a broker has lost a whole topic. One that has just started gets time to load it."""
+        cluster, now = self.cluster, self.cluster.pace.now()
+        is_calm = cluster.failures_begun == cluster.failures_ended and not cluster.guest_prefix
+        if not (is_calm and topic in cluster.topic_ids and all(cluster.lists(node, topic) is False for node in cluster.nodes)):
+            self._unlisted.pop(topic, None)
+            return
+        since, failures = self._unlisted.setdefault(topic, (now, cluster.failures_begun))
+        if failures != cluster.failures_begun:
+            del self._unlisted[topic]
+        elif now - since > FORGOTTEN_S * cluster.time_scale:
+            raise Violation("forgotten-topic", f"{topic} was created and listed, and now no broker knows it")
+
+    @contextlib.contextmanager
+    def expecting_fields(self) -> Iterator[None]:
+        """Another broker may return null or nothing where Apache Kafka has a value. The reason shows what was being read."""
+        try:
+            yield
+        except (TypeError, LookupError) as error:
+            if not self.cluster.is_foreign:
+                raise
+            raise NotReached(f"a response could not be interpreted ({error!r}), after: {self.steps[-1] if self.steps else ''}") from error
 
     def version_for(self, api: str, request: codec.Values) -> int:
         """An episode keeps to one version of each API, as a client does, unless a request needs a later one."""
@@ -313,10 +352,29 @@ class Episode:
     def vary(self, *candidates: Partition | Coordinator) -> None:
         """Marks a point where a failover must make no difference."""
         candidates = tuple(one for one in candidates if isinstance(one, Partition) or not self.cluster.guest_prefix)
-        can_fail_over = len(self.cluster.nodes) > 1 and (self.cluster.elects or not self.cluster.faults_over.is_set())
-        if self.variation != QUIET and candidates and can_fail_over:
-            self.cluster.in_use[self.name] = set(map(self.partition_of, candidates))
+        candidates = tuple(one for one in candidates if self._can_elect(one) or not self.cluster.faults_over.is_set())
+        if self.variation != QUIET and candidates and (len(self.cluster.nodes) > 1 or not self.cluster.guest_prefix):
+            self.cluster.in_use[self.name] = set(map(self.partition_of, filter(self._has_replicas, candidates)))
             self.failover(self.random.choice(candidates))
+
+    def _has_replicas(self, of: Partition | Coordinator) -> bool:
+        """Another broker may keep its coordinators' state in any way, and its records in shared storage."""
+        if self.cluster.is_foreign:
+            return isinstance(of, Partition) and len(self.cluster.roles(of, refresh=False).replicas) > 1
+        return len(self.cluster.nodes) > 1
+
+    def _can_elect(self, of: Partition | Coordinator) -> bool:
+        return self.cluster.elects and self._has_replicas(of)
+
+    def _await_replacement(self, of: Partition | Coordinator) -> None:
+        """Returns when a round of faults has restarted the broker, or has made another one take over."""
+        cluster = self.cluster
+        if cluster.guest_prefix:
+            raise Unsupported("there is no other replica, and the trial does not restart the brokers")
+        self.during_faults(lambda: cluster.failures_begun == cluster.failures_ended and self._route(of, True) >= 0, "the broker returned")
+        node, restarts = self._route(of, refresh=False), cluster.restarts.copy()
+        self.during_faults(lambda: cluster.restarts[node] > restarts[node] or self._route(of, True) not in (node, -1), "a restart")
+        self.note(f"n{node} has restarted or was replaced")
 
     def list_offset(self, at: Partition, timestamp: int, isolation: int = 0, version: int | None = None) -> int:
         topics = [{"Name": at.topic, "Partitions": [{"PartitionIndex": at.number, "Timestamp": timestamp}]}]
@@ -339,12 +397,14 @@ class Episode:
 
     def failover(self, of: Partition | Coordinator, at_once: bool = False) -> None:
         """Returns when another replica leads, or one that has restarted since."""
+        if not self._has_replicas(of):
+            return self._await_replacement(of)
         at, cluster = self.partition_of(of), self.cluster
         if not at_once and self.await_offload(at) and len(cluster.roles(at).replicas) > 2 and self.random.random() < 0.6:
             return self.replace_leader(at)
         before = cluster.roles(at)
         if len(before.replicas) < 2:
-            raise Unsupported("the cluster has a single broker") if len(cluster.nodes) < 2 else NotReached(f"{at} has a single replica")
+            raise NotReached(f"{at} has a single replica")
         restarted = []
         if self.variation == RESTART and not at_once:
             self.variation = ELECTION  # for the episode's later failovers
@@ -388,11 +448,12 @@ class Episode:
 
     def replace_leader(self, at: Partition, by_spare: bool = False) -> None:
         """Removes a follower's replica, adds an empty one, and elects that. It then knows only what the leader's log still has."""
+        self.cluster.need_brokers(3)
         self.cluster.need("AlterPartitionReassignments")
         self.cluster.in_use.pop(self.name, None)
         before = self.cluster.roles(at)
         if len(before.replicas) < 3:
-            raise Unsupported("the cluster has fewer than three brokers")
+            raise NotReached(f"{at} has fewer than three replicas")
         node = self.random.choice([node for node in before.replicas if node != before.leader])
 
         def has(replicas: list[int]) -> bool:

@@ -13,7 +13,7 @@ SITUATIONS = ("end-of-old-epoch", "lookup-by-time", "retried-batches", "retry-af
               "rejected-batch", "sequence-wraps", "deleted-prefix", "interleaved-transactions", "waiting-reader", "fenced-producer",
               "late-end-of-transaction", "retried-commit", "concurrent-first-writes", "leader-fails-before-marker", "probe-log",
               "probe-transactions", "probe-classic-group", "probe-consumer-group", "probe-share-group", "probe-share-partition",
-              "probe-admin")  # fmt: skip
+              "probe-admin", "advertised-features")  # fmt: skip
 TOPICS_MAX = 2  # per situation, before its last episode
 
 

@@ -39,7 +39,7 @@ class Journal:
     def __init__(self, run: Path, catalog: Mapping[str, str], explainer: Explainer | None = None):
         self.reached: Counter[str] = Counter()
         self.alarm = ""  # the first violation that is not accepted
-        self.has_new_finding = False  # which no known defect explains
+        self.has_new_finding = False  # which is neither a known defect nor accepted
         self.findings: Counter[str] = Counter()
         self.run, self._explainer = run, explainer or Explainer(run, "")
         self.diagnosing = threading.Lock()  # held while an episode is repeated to find a cause
@@ -55,6 +55,9 @@ class Journal:
 
     def record_missed(self, situation: str, why: str) -> None:
         self._append("missed", situation=situation, why=why)
+
+    def record_unsupported(self, situation: str, why: str) -> None:
+        self._append("missed", situation=situation, why=why, is_unsupported=True)
 
     def record_turned_off(self, situation: str, why: str, option: str) -> None:
         self._append("missed", situation=situation, why=why, option=option)
@@ -81,7 +84,7 @@ class Journal:
             self._append("violation", **finding.as_row(), defect=explanation.defect, is_derived=is_derived)
             if not explanation.accepted_by:
                 self.alarm = self.alarm or f"{finding.property}: {finding.description()}"
-            self.has_new_finding |= not explanation.defect
+            self.has_new_finding |= not (explanation.defect or explanation.accepted_by)
             self.findings[explanation.name_of(finding)] += 1
         return explanation
 

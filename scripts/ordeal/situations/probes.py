@@ -55,18 +55,24 @@ OF_CIRCUMSTANCES: Mapping[str, str] = {
     Circumstance.OUTLIVED_TOMBSTONE: table_rules.RESURRECTED,
     Circumstance.VALUE_REMOVED: table_rules.LOST,
 }
-# The oldest API versions and feature levels that the models describe. Those of all probes are Kafka 3.8's.
-OF_ALL = {"Produce": 11, "Fetch": 12, "ListOffsets": 7, "Metadata": 12, "OffsetCommit": 9, "OffsetFetch": 8, "ListGroups": 5}
-OF_CONSUMER_GROUPS = {"ConsumerGroupHeartbeat": 1, "ConsumerGroupDescribe": 1, "OffsetCommit": 10, "group.version": 1}
-OF_SHARE_GROUPS = {"ShareFetch": 2, "DescribeShareGroupOffsets": 1, "share.version": 1}
+# The oldest API versions and feature levels that have what each model sends. It leaves out the requests that it can do without.
+OF_ALL = {"Metadata": 7, "ListOffsets": 5, "CreateTopics": 0}
+OF_LOGS = {"Produce": 3, "Fetch": 9}
+OF_GROUPS = {"FindCoordinator": 1, "OffsetCommit": 7, "OffsetFetch": 7, "ListGroups": 0}
+OF_CLASSIC_GROUPS = {**OF_GROUPS, "JoinGroup": 5, "SyncGroup": 3, "Heartbeat": 3, "LeaveGroup": 3, "DescribeGroups": 0}
+OF_CONSUMER_GROUPS = {**OF_CLASSIC_GROUPS, "ConsumerGroupHeartbeat": 1, "ConsumerGroupDescribe": 1, "OffsetCommit": 10, "OffsetFetch": 8,
+                      "group.version": 1}  # fmt: skip
+OF_SHARE_GROUPS = {**OF_LOGS, "ShareFetch": 2, "DescribeShareGroupOffsets": 1, "share.version": 1}
 NEEDS = {
-    "probe-log": {"DeleteRecords": 2, "OffsetForLeaderEpoch": 2},
-    "probe-transactions": {"InitProducerId": 4, "DescribeTransactions": 0, "ListTransactions": 0},
-    "probe-classic-group": {"JoinGroup": 5, "OffsetDelete": 0, "DeleteGroups": 0},
-    "probe-admin": {"AlterPartitionReassignments": 0, "IncrementalAlterConfigs": 0, "CreatePartitions": 0},
+    "probe-log": {**OF_LOGS, "InitProducerId": 0},
+    "probe-table": OF_LOGS,
+    "probe-transactions": {**OF_LOGS, **OF_GROUPS, "InitProducerId": 4, "TxnOffsetCommit": 3, "EndTxn": 2},
+    "probe-classic-group": OF_CLASSIC_GROUPS,
+    "probe-admin": {"CreateTopics": 4, "DeleteTopics": 1, "DescribeConfigs": 1},
     **dict.fromkeys(("probe-consumer-group", "probe-offset-expiry"), OF_CONSUMER_GROUPS),
     **dict.fromkeys(("probe-share-group", "probe-share-partition"), OF_SHARE_GROUPS),
 }
+FIRST_KAFKA = {"Produce": 11}  # the releases before 3.8 have defects that the models do not recognize
 ABSENT_BROKER = 99  # in the requests of the admin probe
 ANY_NODE = {"node.id": "1", "log.dirs": "/data", "listeners": "CLIENT://localhost:1,REPLICATION://localhost:2,CONTROLLER://localhost:3",
             "cluster.id": "any", "controller.quorum.voters": "1@localhost:3"}  # fmt: skip
@@ -86,16 +92,16 @@ def relevant_settings(reported: Mapping[str, str]) -> dict[str, str]:
 
 def obstacle(cluster: Cluster, situation: str) -> str:
     """Returns why the probe's model may not hold for these brokers, or an empty string."""
-    for name, oldest in (OF_ALL | NEEDS.get(situation, {})).items():
+    for name, oldest in (OF_ALL | NEEDS[situation] | ({} if cluster.is_foreign else FIRST_KAFKA)).items():
         if {**cluster.features, **cluster.newest_versions}.get(name, -1) < oldest:
             return f"the brokers do not support version {oldest} of {name}"
     if cluster.uses_zookeeper:
         return "the models do not cover clusters with ZooKeeper"
-    if cluster.guest_prefix and not cluster.given_settings:
+    if cluster.guest_prefix and not cluster.given_settings and not cluster.is_foreign:
         return "the brokers did not report their settings"
     if situation == "probe-admin" and (ABSENT_BROKER in cluster.nodes or len(cluster.nodes) >= ABSENT_BROKER):
         return f"the model assumes that there is no broker {ABSENT_BROKER}"
-    return "the cluster has fewer than three brokers" if len(cluster.nodes) < 3 else ""
+    return "offsets may expire only after hours" if situation == "probe-offset-expiry" and not cluster.has_short_timers else ""
 
 
 def property_of(row: Mapping[str, Any]) -> str:
@@ -109,11 +115,13 @@ def command(cluster: Cluster, situations: Collection[str], broker_settings: Mapp
         "brokers": [{"id": node, "host": host, "port": port} for node, (host, port) in cluster.brokers.items()],
         "settings": ANY_NODE | {key: value for key, value in broker_settings.items() if settings.matches(key, settings.MODELLED)},
         "is_ordeal": is_ordeal and not cluster.guest_prefix,
+        "is_foreign": cluster.is_foreign,
+        "has_short_timers": cluster.has_short_timers,
         "guest_prefix": cluster.guest_prefix,
         "versions": cluster.newest_versions,
         "kinds": [name.removeprefix(PREFIX) for name in situations],
         "transaction_version": 2 if has_version_2 and seed % 4 else 1,  # the workload's librdkafka has only version 1
-        "stall_s": STALL_S * (1 + cluster.time_scale),
+        "stall_s": STALL_S * (cluster.time_scale if cluster.is_foreign else 1 + cluster.time_scale),
     }
     return [str(paths.binary("ordeal-workload")), "models", json.dumps(config)]
 

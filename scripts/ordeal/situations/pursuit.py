@@ -33,9 +33,10 @@ def attempt(
     variation = episode.variation
     with contextlib.closing(episode):
         try:
-            work()
+            with episode.expecting_fields():
+                work()
         except NotReached as reason:
-            journal.record_missed(situation, str(reason))
+            (journal.record_unsupported if isinstance(reason, Unsupported) else journal.record_missed)(situation, str(reason))
             return None if isinstance(reason, NoRace) else reason, False
         except Violation as violation:
             finding = journal.dated(episode.finding(situation, violation))

@@ -15,6 +15,7 @@ from ordeal.situations.replication.walk import Walk
 EVICTION_S = 5
 RECOVERY_S = 15
 POLL_S = 0.03
+PASS_MIN = 12
 
 
 class TimeIsUp(Exception):
@@ -139,9 +140,9 @@ class Rounds:
         """The controller's responses to deletions are lost, and then it is isolated."""
         controller = self._cluster.active_controller()
         with self._faults(messages("delete_topics", [controller], self._peers(controller), "drop", reply=True)):
-            self._cluster.failing_controller = controller
+            self._cluster.failing_controllers = (controller,)
             self.wait(0.8)
-            self._cluster.failing_controller = 0
+            self._cluster.failing_controllers = ()
         with self._absent(controller, self._isolation(controller, "control")):
             self.wait(0.3)
 
@@ -254,15 +255,15 @@ class Rounds:
             yield
 
     @contextlib.contextmanager
-    def _slow_replication(self, fast: int = 0, slow: int = 0, also: Sequence[Fault] = ()) -> Iterator[float]:
+    def _slow_replication(self, fast: int | None = None, slow: int | None = None, also: Sequence[Fault] = ()) -> Iterator[float]:
         """Delays the links that do not end at `fast`, or only those that end at `slow`, or else two of every three.
 
         It yields when the delays began. They are in effect while the nemesis verifies them, which takes as long as the longest.
         """
         links = [self._random.sample(pair, 2) for pair in itertools.combinations(self._cluster.nodes, 2)]
         self._random.shuffle(links)
-        links = [link for link in links if fast not in link and (not slow or slow in link)]
-        delays_ms = itertools.cycle((250, 100) if fast or slow else (250, 100, 0))
+        links = [link for link in links if fast not in link and (slow is None or slow in link)]
+        delays_ms = itertools.cycle((250, 100, 0) if fast is slow is None else (250, 100))
         began = time.monotonic()
         with self._faults(*(self._delay([a], [b], by, "replication") for (a, b), by in zip(links, delays_ms) if by), *also):
             yield began
@@ -298,6 +299,11 @@ ALL = OF_LINKS + OF_MESSAGES + OF_PROCESSES
 
 def available(brokers: int, verbs: Collection[str]) -> list[Round]:
     return OF_PROCESSES if brokers < 3 else ALL if MESSAGE in verbs else OF_LINKS + OF_PROCESSES
+
+
+def per_pass(rounds: Sequence[Round]) -> int:
+    """Without elections, an episode needs a restart for each of its failovers, so the few rounds of a small cluster are repeated."""
+    return max(len(rounds), PASS_MIN)
 
 
 def order(rounds: Sequence[Round], seed: int) -> Iterator[Round]:

@@ -55,7 +55,13 @@ CHANGE_RESPONSES = {
     "probe-share-*": ("group.coordinator.rebalance.protocols", "group.share.*", "errors.deadletterqueue.*"),
     "probe-admin": ("num.partitions", "default.replication.factor"),
 }  # fmt: skip
+SESSION_TIMEOUT_MS = 3000  # of the pipeline, which each crash or stall of a worker stops for that long
 TIERED_STORAGE = "remote.log.storage.system.enable"
+
+
+def has_short_timers(reported: Mapping[str, str]) -> bool:
+    """A release without share groups lacks their setting."""
+    return all(reported.get(key, value if ".share." in key else "") == value for key, value in REQUIRED.items())
 
 
 def has_tiered_storage(given: Mapping[str, str]) -> bool:
@@ -76,7 +82,7 @@ def changing_responses(given: Iterable[str], probe: str = "") -> list[str]:
     return [key for key in given if matches(key, patterns) and not matches(key, (*MODELLED, *INTERNAL_OF_KAFKA))]
 
 
-def for_kafka(given: Mapping[str, str], known: Collection[str]) -> dict[str, str]:
-    """Leaves out the plan's settings that this release lacks. Those of OF_KAFKA depend on each other, so giving one disables all."""
+def for_kafka(given: Mapping[str, str], known: Collection[str] | None) -> dict[str, str]:
+    """Leaves out the plan's settings that are not `known`. Those of OF_KAFKA depend on each other, so giving one disables all."""
     merged = INTERNAL_OF_KAFKA | ({} if OF_KAFKA.keys() & given.keys() else OF_KAFKA) | dict(given)
-    return {key: value for key, value in merged.items() if key in known or (key in given and key not in REQUIRED)}
+    return {key: value for key, value in merged.items() if known is None or key in known or (key in given and key not in REQUIRED)}

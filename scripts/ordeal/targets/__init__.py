@@ -16,7 +16,7 @@ from ordeal.targets.base import Target
 DEFAULT = "ordeal"
 OLDER_NAMES = {"compose": "ordeal-containers"}
 # --bootstrap is last, because several targets take it.
-IMPLIED_BY = {"compose": "docker", "containers": "docker", "inventory": "ssh", "pods": "kubernetes", "kafka_version": "kafka", "kafka_home": "kafka", "kafka_patch": "kafka", "bootstrap": "external"}
+IMPLIED_BY = {"compose": "docker", "containers": "docker", "inventory": "ssh", "pods": "kubernetes", "kafka_version": "kafka", "kafka_home": "kafka", "kafka_patch": "kafka", "broker_command": "command", "bootstrap": "external"}
 
 
 def all_targets() -> dict[str, type[Target]]:
@@ -64,7 +64,7 @@ def add_options(p, without: str = "") -> None:
 
 def add_choice(p, for_trials: bool = False) -> None:
     offered = [name for name, target in all_targets().items() if for_trials or not target.only_for_trials]
-    p.add_argument("--target", metavar="NAME", help=f"the broker under test: {', '.join(offered)} (default {DEFAULT}{', or the one whose options are given' * for_trials})")
+    p.add_argument("--target", metavar="NAME", help=f"the broker under test: {', '.join(offered)} (default {DEFAULT}, or the one whose options are given)")
 
 
 def add_own_options(p, without: str = "", for_trials: bool = False) -> None:

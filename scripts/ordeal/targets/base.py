@@ -18,6 +18,7 @@ from ordeal.credentials import LISTENERS, Credentials
 from ordeal.errors import HARNESS, USAGE, OrdealError, usage
 from ordeal.injection import security
 from ordeal.injection.delegate import Injector
+from ordeal.kafka.survey import Survey
 from ordeal.terminal import Terminal
 
 INTERNAL_TOPICS = ("__consumer_offsets", "__transaction_state", "__share_group_state")
@@ -50,6 +51,8 @@ class Target:
     permitted_requests: Sequence[str] = ()  # the administrative faults that work although the brokers are external
     unrestored: Sequence[str] = ()  # after close(): what does not run as it was found
     unverified: Sequence[str] = ()  # after finish(): why the brokers may not have run the code under test
+    software = ""  # `ordeal`, or `kafka` and perhaps its release, or `other`; empty if it is not known
+    survey: Survey | None = None  # after make_ready(): what a broker reports whose settings Ordeal does not know
     _restricted: Credentials | None = None
     patience = 4  # a script waits so many times as long as it says: its times are those of our broker
     benchmarked = False  # a benchmark sets this, so that the brokers get the resources that their makers recommend
@@ -64,6 +67,11 @@ class Target:
     @classmethod
     def add_options(cls, p) -> None:
         """Adds what OPTIONS names; each with default None."""
+
+    @classmethod
+    def defaults_with(cls, options) -> dict:
+        """The `defaults`, if they depend on the target's own options."""
+        return cls.defaults
 
     @classmethod
     def plays_scenarios(cls) -> bool:

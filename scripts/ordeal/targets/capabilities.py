@@ -30,15 +30,19 @@ ALL = frozenset({*RECORDS, *TRANSACTIONS, *SHARES, "ConsumerGroupHeartbeat"})
 
 def librdkafka_trouble(bootstrap: str, file: str = "", environment: dict[str, str] | None = None) -> str:
     """Returns librdkafka's version and the reason that it cannot talk to these brokers, or "" if it can."""
-    done = subprocess.run(
-        [str(paths.binary("ordeal-workload")), "probe", bootstrap],
-        env=os.environ | librdkafka.environment(file) | (environment or {}),
-        capture_output=True,
-        text=True,
-    )
-    if done.returncode not in (0, UNKNOWN):
-        raise OrdealError(f"ordeal-workload probe exited with code {done.returncode}", "./ordeal doctor", HARNESS, done.stderr)
-    return str(json.loads(done.stdout)["text"]) if done.returncode else ""
+    variables = os.environ | librdkafka.environment(file) | (environment or {})
+    done = subprocess.run(librdkafka_probe(bootstrap), env=variables, capture_output=True, text=True)
+    return trouble_of_probe(done.returncode, done.stdout, done.stderr)
+
+
+def librdkafka_probe(bootstrap: str) -> list[str]:
+    return [str(paths.binary("ordeal-workload")), "probe", bootstrap]
+
+
+def trouble_of_probe(code: int, output: str, errors: str) -> str:
+    if code not in (0, UNKNOWN):
+        raise OrdealError(f"ordeal-workload probe exited with code {code}", "./ordeal doctor", HARNESS, errors)
+    return str(json.loads(output)["text"]) if code else ""
 
 
 def why_no_exactly_once(served: Mapping[str, Range]) -> str:

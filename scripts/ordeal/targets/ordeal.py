@@ -17,7 +17,7 @@ class OrdealBroker(Target):
     tells_state = True
     secures = True
     patience = 1
-    title = "ordeal"
+    title = software = "ordeal"
     controllers = "ordeal"
     OPTIONS = ("broker_binary",)
     _has_roles = True  # whether every build of the trial can be only a broker or only a controller

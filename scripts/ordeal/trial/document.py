@@ -6,7 +6,6 @@ import time
 
 from ordeal import facts, layout
 from ordeal.config import clients, workloads
-from ordeal.targets.external import ExternalCluster
 from ordeal.trial import machines
 from ordeal.trial.effective import settings, untold
 
@@ -31,7 +30,7 @@ def write(trial) -> None:
         **({"disks": trial.disks} if trial.disks else {}),
         **({"unrecovered": trial.unrecovered} if trial.unrecovered else {}),
         **({"pace": trial.pace} if trial.pace else {}),
-        **({"software": trial.target.survey.software} if isinstance(trial.target, ExternalCluster) else {}),
+        **({"software": trial.target.software} if trial.target.survey else {}),
         **({"unmet": trial.unmet} if trial.unmet else {}),
         **({"notes": list(dict.fromkeys(notes))} if notes else {}),
         "histories": sorted(path.name for path in (trial.folder / "history").glob("*.ohist")),

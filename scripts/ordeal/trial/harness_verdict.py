@@ -21,7 +21,7 @@ FIELDS: dict[str, Any] = {
     "spec": dict, "versions": {str: str}, "phases": {str: int}, "pace": {str: int | float}, "command": str, "software": str,
     "promises": str, "unrecovered": str, "crashes": [str], "unmet": [str],
     "spec.situations": [str], "spec.required_situations": [str], "spec.accepted_defects": [str], "spec.until_checked": [str],
-    "spec.max_unavailable_s": int | float, "spec.plan_sections": dict,
+    "spec.baseline": [str], "spec.max_unavailable_s": int | float, "spec.plan_sections": dict,
 }  # fmt: skip
 
 

@@ -3,6 +3,7 @@
 from collections import defaultdict
 from collections.abc import Callable
 
+from ordeal.defects import baseline
 from ordeal.defects.explanation import Explainer, Explanation
 from ordeal.defects.finding import Circumstance, Finding
 from ordeal.defects.table import OF_TRANSACTION_INPUTS, OF_TRANSACTION_RECORDS
@@ -19,6 +20,12 @@ def apply(
     for row in [row for row in verdict.properties if row["status"] == "violated"]:
         listed = _of_property(verdict.violations, row)
         findings = [_finding(one, times, transactions) for one in listed] or [Finding(row["name"], row["why"], *times)]
+        if row["name"] != "settings" and baseline.lists(explainer.expected, row["name"]):
+            verdict.add_finding(findings[0], Explanation(accepted_by=baseline.REASON), "allowed", row["violated"])
+            for violation in listed:
+                violation["status"] = "allowed"
+            verdict.allow(row, baseline.REASON)
+            continue
         explanations = list(map(explainer.explain, findings))
         if len(listed) < row["violated"] and all(one.defect for one in explanations):
             findings += [_finding(one, times, transactions) for one in _of_property(list_all(), row)[len(listed) :]]

@@ -83,7 +83,7 @@ def add_trial_options(p) -> None:
     load.add_argument("--consumers", type=int, metavar="N", help="the total number of consumers with manually assigned partitions (default: that of the workload)")
     load.add_argument("--workers", type=int, metavar="N", help="the total number of workers, members or clients in each workload other than log (default 4 to 8)")
     load.add_argument("--clients", "--client-hosts", type=int, metavar="N", help=f"the number of client hosts, each in its own network namespace (default {DEFAULTS['clients']})")
-    target = p.add_argument_group("Apache Kafka and your own cluster (docs/guides/cluster.md)")
+    target = p.add_argument_group("Apache Kafka, your own broker and your own cluster (docs/guides/cluster.md)")
     targets.add_own_options(target, for_trials=True)
     target.add_argument("--during", metavar="COMMAND", help="with --target external or kubernetes: run this shell command as a fault, such as a rolling update; the "
                         "trial lasts until it has exited")
@@ -94,10 +94,10 @@ def add_trial_options(p) -> None:
     app_flags.add_options(p)
 
 
-def _plan(arguments, target) -> tuple[plans.Plan, declaration.App | None]:
+def _plan(arguments, defaults) -> tuple[plans.Plan, declaration.App | None]:
     """The plan that the user named, with the default faults if it names none and does not ask for a run without them, and its application."""
     def default(with_app: bool) -> plans.Plan:
-        return plans.read("during" if arguments.during else "upgrade" if arguments.upgrade_to else "app" if with_app else target.defaults.get("plan", DEFAULTS["plan"]))
+        return plans.read("during" if arguments.during else "upgrade" if arguments.upgrade_to else "app" if with_app else defaults.get("plan", DEFAULTS["plan"]))
 
     plan = default(app_flags.named(arguments)) if arguments.plan is None else plans.read(arguments.plan)
     has_default_faults = arguments.plan in (None, "app") or plan.needs_default_faults
@@ -112,11 +112,12 @@ def resolve(arguments) -> Spec:
     target = targets.chosen(arguments)
     target = str(Path(target).resolve()) if target.endswith(".py") else target  # so that a replay finds it from anywhere
     scenario = _scenario(arguments, targets.find(target))
+    of_target = targets.find(target).defaults_with(targets.options_of(target, arguments))
     if scenario:
         source = scenario.as_plan(ours=targets.find(target).traces)
         app = _app(arguments, source)
     else:
-        source, app = _plan(arguments, targets.find(target))
+        source, app = _plan(arguments, of_target)
     plan, plan_name = source.fields, source.name
     workload, cluster = plan.get("workload", {}), plan.get("cluster", {})
     _check_names(source)
@@ -128,7 +129,7 @@ def resolve(arguments) -> Spec:
         workload = workload | {group_protocol.FIELD: arguments.group_protocol}
     if app and work.name != "log":
         raise usage(f"only the log workload can run alongside an application, not {work.name}", "leave out --workload")
-    chosen = DEFAULTS | targets.find(target).defaults | {k: v for k, v in work.defaults.items() if k in DEFAULTS and k != "workers"}
+    chosen = DEFAULTS | of_target | {k: v for k, v in work.defaults.items() if k in DEFAULTS and k != "workers"}
     chosen |= {PLAN_WORKLOAD[k]: v for k, v in workload.items() if k in PLAN_WORKLOAD}
     chosen |= {PLAN_CLUSTER[k]: v for k, v in cluster.items() if k in PLAN_CLUSTER and not (keeps_settings and k in ("nodes", "durability"))}
     chosen |= {k: v for k, v in vars(arguments).items() if k in DEFAULTS and v is not None and not (app and k == "rate")}
@@ -159,6 +160,7 @@ def resolve(arguments) -> Spec:
         target=target, target_options=targets.options_of(target, arguments), mutations=list(arguments.mutate), settings=settings,
         workload_extra={k: v for k, v in workload.items() if k not in PLAN_WORKLOAD},
         keep=arguments.keep, fail_fast=arguments.fail_fast, out=arguments.out, workload=work.name, order=str(chosen["order"]), workers=int(chosen["workers"]))
+    spec.given_settings = [*cluster.get("config", ()), *dict(map(setting, arguments.settings))]
     spec.explicit = [name for name, given in (("rf", given_rf), ("min_isr", given_min)) if given]
     if not targets.find(target).controlled:  # its size is not known yet
         spec.nodes = max(spec.nodes, spec.rf)

@@ -4,23 +4,23 @@ import argparse
 from collections.abc import Collection
 
 from ordeal import targets
-from ordeal.arguments import setting
 from ordeal.config import plans, scenarios
 from ordeal.config.catalog import plan_text
 from ordeal.config.settings import DEFAULTS
 from ordeal.config.spec import Spec
+from ordeal.defects import baseline
 from ordeal.defects.explanation import ALL_KNOWN
 from ordeal.defects.table import KNOWN_DEFECTS
 from ordeal.errors import meant, usage
 from ordeal.situations import catalog, composed, faults, guest, settings
+from ordeal.targets.command_line import CommandLine
 from ordeal.targets.external import ExternalCluster
 
 PLAN = "situations"
-DEFAULT_FOR = (targets.DEFAULT, "kafka")
+DEFAULT_FOR = (targets.DEFAULT, "kafka", CommandLine.name)
 DEFAULT_FROM_S = 30
 RATE = 1000  # of a workload with a log, which leaves the CPUs to the situations
-# Each crash or stall of a worker stops the pipeline for a session timeout.
-PIPELINE = {"session_timeout_ms": 3000, "crash_every_s": 60, "slow_every_s": 80, "batch_max": 50}
+PIPELINE = {"session_timeout_ms": settings.SESSION_TIMEOUT_MS, "crash_every_s": 60, "slow_every_s": 80, "batch_max": 50}
 DRAIN_MAX_S = 900  # of a pipeline that is making progress
 ON_LIBRDKAFKA = ("librdkafka", "python")
 HELP = "docs/reference/situations.md lists them"
@@ -29,6 +29,7 @@ HELP = "docs/reference/situations.md lists them"
 def add_options(parser: argparse.ArgumentParser) -> None:
     text = f"do not fail for these known defects of Apache Kafka; `{ALL_KNOWN}` accepts all that are on record for the tested release"
     parser.add_argument("--accept", action="append", default=[], metavar="DEFECT,...", help=text)
+    baseline.add_option(parser)
 
 
 def apply(spec: Spec, arguments: argparse.Namespace, plan: plans.Plan) -> None:
@@ -36,12 +37,11 @@ def apply(spec: Spec, arguments: argparse.Namespace, plan: plans.Plan) -> None:
     for name in accepted:
         if name not in (ALL_KNOWN, *KNOWN_DEFECTS):
             raise usage(f"--accept: there is no known defect {name!r}{meant(name, [ALL_KNOWN, *KNOWN_DEFECTS])}", HELP)
-    if accepted and spec.app:
-        raise usage(
-            "--accept is not supported with --app, because the effects of a defect on an application have no bounds", "leave it out"
-        )
-    given = [*plan.fields.get("cluster", {}).get("config", ()), *dict(map(setting, arguments.settings))]
-    obstacle, has_time = obstacle_of(spec, given), arguments.time is not None or plan.time_s is not None
+    spec.baseline = [entry for entry in arguments.baseline if not baseline.is_test_case(entry)]
+    if spec.app and (option := "--accept" if accepted else "--baseline" if arguments.baseline else ""):
+        text = f"{option} is not supported with --app, because the effects of a defect on an application have no bounds"
+        raise usage(text, "leave it out")
+    obstacle, has_time = obstacle_of(spec, spec.given_settings), arguments.time is not None or plan.time_s is not None
     if arguments.plan is None and not getattr(arguments, "scenario", None) and not spec.app:
         spec.situations_turned_off_by = obstacle or _reason_against_default(spec)
         if not spec.situations_turned_off_by:
@@ -107,7 +107,7 @@ def _reason_against_default(spec: Spec) -> str:
     reasons = {
         f"--target {spec.target}": spec.target not in DEFAULT_FOR,
         "--upgrade-to": bool(spec.upgrade_to),
-        "a cluster of fewer than three brokers": spec.nodes < 3,
+        "a cluster of fewer than three brokers": spec.nodes < 3 and spec.target != CommandLine.name,
         f"a --time below {DEFAULT_FROM_S}s": spec.time_s < DEFAULT_FROM_S,
         "--max-unavailable": bool(spec.max_unavailable_s),  # its limit was chosen for the faults of `mixed`
     }

@@ -16,9 +16,10 @@ from ordeal.config.spec import Spec
 from ordeal.credentials import secured
 from ordeal.defects.explanation import Explainer
 from ordeal.errors import OrdealError
+from ordeal.kafka.survey import OTHER
 from ordeal.monitoring.monitor import Monitor
 from ordeal.pace import EXTENSION_MAX
-from ordeal.situations import catalog, composed, faults, guest, probes, rounds, settings
+from ordeal.situations import catalog, composed, faults, features, guest, probes, rounds, settings
 from ordeal.situations.cluster import Cluster
 from ordeal.situations.director import Director
 from ordeal.situations.episode import OFFLOAD
@@ -41,13 +42,13 @@ def supported_faults(target: Target, run: Path, wipes: bool) -> list[str]:
     """A power failure must lose no acknowledged write, and only Ordeal's broker guarantees that for all of its files."""
     spec, on_loopback = target.spec, target.network == LOOPBACK
     able = set() if on_loopback else nemesis.capabilities()
-    verbs = list(faults.OF_PACKETS) if on_loopback or os.access("/dev/net/tun", os.R_OK | os.W_OK) else []
+    verbs = [*faults.BASIC, *(faults.OF_PACKETS if on_loopback or os.access("/dev/net/tun", os.R_OK | os.W_OK) else ())]
     if on_loopback or "nftables translates addresses" in able:
         verbs.append(faults.MESSAGE)
     syncs = spec.target == "ordeal" and spec.durability == "fsync" and "log.flush.interval.messages" not in spec.settings
     if "loop devices" in able and shutil.disk_usage(run).free > VOLUMES_FROM_BYTES:
         verbs += [faults.POWER_CUT] * syncs + [faults.AMNESIA] * wipes
-    return sorted([*faults.BASIC, *(verb for verb in verbs if not settings.matches(verb, target.unsupported()))])
+    return sorted(verb for verb in verbs if not settings.matches(verb, target.unsupported()))
 
 
 def setup_of_rounds(verbs: list[str]) -> dict[str, object]:
@@ -56,7 +57,7 @@ def setup_of_rounds(verbs: list[str]) -> dict[str, object]:
 
 def awaited_rounds(spec: Spec, time_scale: int) -> int:
     """Returns the number of rounds that the workload waits for. A broker whose rounds take longer gets fewer of the unlisted ones."""
-    unlisted = math.ceil(len(rounds.available(spec.nodes, spec.faults)) / time_scale**0.5)
+    unlisted = math.ceil(rounds.per_pass(rounds.available(spec.nodes, spec.faults)) / time_scale**0.5)
     return (len(spec.rounds) or unlisted) if spec.awaits_rounds else 0
 
 
@@ -71,7 +72,9 @@ def searches_first(target: Target) -> bool:
 class SituationPhases:
     def __init__(self, target: Target, run: Path, monitor: Monitor, terminal: Terminal):
         self._target, self._monitor, self._terminal = target, monitor, terminal
-        self._situations = (catalog.select if target.controlled else guest.select)(target.spec.situations)
+        selected = (catalog.select if target.controlled else guest.select)(target.spec.situations)
+        self._situations = {name: text for name, text in selected.items() if name != features.NAME}
+        self._situations |= features.SITUATIONS if target.software == OTHER else {}
         explainer = Explainer.of_trial(run, json.loads((run / "trial.json").read_bytes()), target.spec.accepted_defects)
         self.journal = Journal(run, self._situations, explainer)
         self.rounds_awaited = awaited_rounds(target.spec, target.patience)
@@ -83,6 +86,7 @@ class SituationPhases:
         self._has_workload = False
         with contextlib.ExitStack() as resources:
             self._cluster = self._connect(run, resources)
+            self._cluster.is_foreign = target.software == OTHER
             self.pace = self._cluster.pace
             self.pace.start(run)
             resources.callback(self.pace.close)
@@ -113,9 +117,13 @@ class SituationPhases:
         assert target.controlled
         dial = secured(resources.enter_context(dialer_process.opened(self._monitor.nemesis, run)).dial, target.credentials)
         brokers = {node: target.endpoint(node) for node in target.nodes()}
-        has_metadata_log = target.spec.target in ("ordeal", "kafka") and target.controllers != "zookeeper"
+        software = target.software.partition(" ")[0]
+        has_metadata_log = software in ("ordeal", "kafka") and target.controllers != "zookeeper"
         cluster = Cluster(brokers, dial, target.patience, target.spec.addresses.port(REPLICATION), has_metadata_log)
         cluster.given_settings, cluster.has_short_timers = target.spec.settings, target.spec.target in ("ordeal", "kafka", "compose")
+        if target.survey:
+            cluster.given_settings = probes.relevant_settings(target.survey.defaults) | target.spec.settings
+            cluster.has_short_timers = settings.has_short_timers(target.survey.defaults)
         cluster.is_reference = target.controllers == "ordeal"
         can_tier = target.spec.target == "kafka" and cluster.offers("ListOffsets", 8)
         cluster.has_tiered_storage = can_tier and settings.has_tiered_storage(target.spec.settings)
@@ -128,7 +136,7 @@ class SituationPhases:
         target, cluster, possible = self._target, self._cluster, []
         for name in filter(probes.SITUATIONS.__contains__, self._situations):
             if obstacle := probes.obstacle(cluster, name):
-                self.journal.record_missed(name, obstacle)
+                self.journal.record_unsupported(name, obstacle)
             elif keys := settings.changing_responses(cluster.given_settings, name):
                 self.journal.record_turned_off(name, f"its model assumes the default of {keys[0]}", f"the setting {keys[0]}")
             else:

@@ -8,7 +8,7 @@ from pathlib import Path
 from ordeal.defects.explanation import Explainer, Explanation
 from ordeal.defects.finding import Finding
 from ordeal.defects.table import KNOWN_DEFECTS
-from ordeal.situations import catalog, choices
+from ordeal.situations import catalog, choices, features
 from ordeal.situations.journal import FILE
 from ordeal.situations.replication import observations, wire
 from ordeal.situations.replication.checks import COMPARED
@@ -51,6 +51,7 @@ PROPERTIES = {
     "wrong-assignment": "a group assigns all subscribed partitions, and a consumer group gives each to one member at a time",
     "wrong-member-fencing": "a member's request is refused exactly if its id, generation or epoch is old",
     "wrong-committed-offset": "the offsets of a group follow from its accepted commits and deletions",
+    **{one.violated: f"when {one.api} has returned success, {one.effect}" for one in features.FEATURES.values()},
     "wrong-offset-expiry": "an offset expires only after its retention time, and not while its group uses it",
     "wrong-share-delivery": "a share group delivers only available records, with the right delivery count",
     "wrong-share-acknowledgement": "an acknowledgement needs the record's lock, and the start offset follows from the acknowledgements",
@@ -109,11 +110,13 @@ def _summary(name: str, description: str, events: list[Row], explained: list[tup
     reasons = Counter(event["why"] for event in own if event["event"] == "missed")
     violations = [explanation for finding, explanation in explained if finding.situation == name]
     reached = sum(event["event"] == "reached" for event in own) + len(violations)
-    why = "" if reached else reasons.most_common(1)[0][0] if reasons else "it was not observed"
+    lacks = [event["why"] for event in own if event.get("is_unsupported")] if not reached else []
+    why = "" if reached else lacks[0] if lacks else reasons.most_common(1)[0][0] if reasons else "it was not observed"
     status = "held" if reached else "not-reached"
     if violations:
         status = "allowed" if all(one.accepted_by for one in violations) else "violated"
-    return {"name": name, "description": description, "reached": reached, "violations": len(violations), "why": why, "status": status}
+    row = {"name": name, "description": description, "reached": reached, "violations": len(violations), "why": why, "status": status}
+    return row | ({"unsupported": True} if lacks else {})
 
 
 def _add_doubts(verdict: VerdictBuilder, rows: dict[str, Row], events: list[Row], required: Collection[str]) -> None:

@@ -16,7 +16,7 @@ from ordeal.config.spec import Spec
 from ordeal.errors import OrdealError, usage
 from ordeal.testbed import nemesis
 
-TARGETS = (targets.DEFAULT, "kafka")
+TARGETS = (targets.DEFAULT, "kafka", "command")
 FIRST_PORT, SLOTS = 11_000, 200  # with the proxy's, these ports stay below the ephemeral ones
 AS_STORED = "that of the trial, if it is permitted"
 NOTICE = "no namespaces: the trial runs on loopback, without the faults of disks and packets"
@@ -33,7 +33,7 @@ def add_options(group: argparse._ActionsContainer, default: str = "namespaces if
 
 def choose(spec: Spec, requested: str | None) -> None:
     if requested == LOOPBACK and spec.target not in TARGETS:
-        raise usage(f"--testbed {LOOPBACK} is not supported with --target {spec.target}", "use --target ordeal or kafka")
+        raise usage(f"--testbed {LOOPBACK} is not supported with --target {spec.target}", "use --target ordeal, kafka or command")
     spec.testbed = requested or (LOOPBACK if spec.target in TARGETS and not nemesis.has_namespaces() else NAMESPACES)
 
 

@@ -14,7 +14,7 @@ from ordeal.app.declared import guarantees
 from ordeal.errors import HARNESS, USAGE, VERDICT_CODES, OrdealError, usage
 from ordeal.reports.files import unlinked
 from ordeal.terminal import Terminal, seconds
-from ordeal.trial import availability, harness_verdict, situation_verdict
+from ordeal.trial import availability, finding_list, harness_verdict, situation_verdict
 
 COLOURS = {"pass": "green", "fail": "red", "unknown": "yellow"}
 STORY_WIDTH, STEPS_SHOWN, REASONS_SHOWN = 100, 8, 7
@@ -131,7 +131,7 @@ def show(terminal: Terminal, folder: Path, verdict: dict, replay: str) -> None:
     terminal.line()
     terminal.line(f"{terminal.paint(word, COLOURS.get(kind, 'yellow'), 'bold')}  {verdict.get('sentence', '')}")
     for line in _details(kind, verdict):
-        for i, part in enumerate(textwrap.wrap(line, STORY_WIDTH) or [""]):
+        for i, part in enumerate(textwrap.wrap(line, STORY_WIDTH, break_on_hyphens=False) or [""]):
             terminal.line(indent + ("  " if i else "") + part)
     page = _page(folder)
     for step in verdict.get("next", []):
@@ -149,6 +149,8 @@ def _page(folder: Path) -> str:
 def _details(kind: str, verdict: dict) -> list[str]:
     from ordeal.reports.model import app_tally, not_checked, reached_line, turned_off
 
+    if kind == "fail" and "situations" in verdict and (listed := finding_list.lines(verdict)):
+        return [*listed, *(f"note: {note}" for note in verdict.get("notes", [])), "; ".join([reached_line(verdict), *turned_off(verdict)])]
     lines = [f"- {reason}" for reason in verdict.get("reasons", []) if reason not in verdict.get("sentence", "")]
     if "situations" in verdict and len(lines) > REASONS_SHOWN + 1:
         lines[REASONS_SHOWN:] = [f"- and {len(lines) - REASONS_SHOWN} more reasons, which the report lists"]

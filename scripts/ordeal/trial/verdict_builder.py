@@ -6,6 +6,7 @@ from typing import Any, Literal
 
 from ordeal.defects.explanation import Explanation
 from ordeal.defects.finding import Finding
+from ordeal.defects.sources import source_of
 
 Row = dict[str, Any]
 Status = Literal["violated", "unknown", "allowed"]
@@ -20,6 +21,7 @@ class Group:
     explanation: Explanation
     examples: dict[str, Finding] = field(default_factory=dict)  # the first one per listed round; that of any other is ""
     counts: Counter[str] = field(default_factory=Counter)  # per listed round
+    command: str = ""  # that repeats only this finding
 
     def first(self) -> Finding:
         return next(iter(self.examples.values()))
@@ -79,7 +81,8 @@ class VerdictBuilder:
 
     def build(self) -> Row:
         ordered = sorted(self.groups.items(), key=lambda item: item[1].first().t)
-        return self._document | {"findings": [_row_of(name, group) for name, group in ordered]}
+        rules = {row["name"]: row.get("title", "") for row in self.properties}
+        return self._document | {"findings": [_row_of(name, group, rules) for name, group in ordered]}
 
     def _demote(self, outcome: str, reason: str, sentence: str) -> None:
         if self._document["verdict"] in ("fail", outcome):
@@ -88,10 +91,13 @@ class VerdictBuilder:
             self._document.update(verdict=outcome, sentence=sentence, reasons=[reason, *self._document["reasons"]])
 
 
-def _row_of(name: str, group: Group) -> Row:
+def _row_of(name: str, group: Group, rules: dict[str, str]) -> Row:
     examples = [
         {"round": text, "count": group.counts[text], **{key: getattr(finding, key) for key in OF_EXAMPLE}}
         for text, finding in group.examples.items()
     ]
     known = {"defect": group.explanation.defect, "resembles": group.explanation.resembles}
-    return {"name": name, "status": group.status, "count": group.counts.total(), **known, "examples": examples}
+    first = group.first()
+    rule = {"rule": rules[first.property], "source": source_of(first.property, first.situation)} if first.property in rules else {}
+    counted = {"name": name, "status": group.status, "count": group.counts.total()}
+    return {**counted, **known, **rule, "command": group.command, "examples": examples}

@@ -27,18 +27,20 @@ def test_reassignments_and_follower_reads_lose_nothing_on_kafka(tmp_path):
 @pytest.mark.long
 def test_balance_evens_out_a_kafka_cluster_and_empties_a_broker(tmp_path):
     with Started("kafka", 3, {}, tmp_path / "cluster", Terminal()) as kafka:
-        admin = Cluster(list(kafka.brokers.values()), kafka.dialer.dial)
+        admin = Cluster(list(kafka.brokers.values()), kafka.running.dial)
         until(lambda: len(admin.layout().racks) == 3, 90, "all brokers serve")
         topic = {"Name": "t", "NumPartitions": -1, "ReplicationFactor": -1}
         topic["Assignments"] = [{"PartitionIndex": n, "BrokerIds": [1, 2]} for n in range(6)]
-        call(kafka.brokers[1], "CreateTopics", 5, {"Topics": [topic], "timeoutMs": 30_000}, dial=kafka.dialer.dial)
+        call(kafka.brokers[1], "CreateTopics", 5, {"Topics": [topic], "timeoutMs": 30_000}, dial=kafka.running.dial)
         until(lambda: len(admin.layout().replicas) == 6, 30, "the topic is known")
 
         def balance(name, *arguments):
             argv = [sys.executable, "-m", "ordeal", "balance", "--bootstrap", kafka.target.bootstrap(), "--execute", *arguments]
             log, env = str(tmp_path / f"{name}.log"), {"PYTHONPATH": str(paths.ROOT / "scripts")}
-            kafka.nemesis.call("spawn", id=name, kind="client", host="harness", argv=argv, env=env, stdout=log, stderr=log)
-            assert kafka.nemesis.call("wait", 190, id=name, timeout_ms=180_000).get("code") == 0, (tmp_path / f"{name}.log").read_text()
+            kafka.running.nemesis.call("spawn", id=name, kind="client", host="harness", argv=argv, env=env, stdout=log, stderr=log)
+            assert kafka.running.nemesis.call("wait", 190, id=name, timeout_ms=180_000).get("code") == 0, (
+                tmp_path / f"{name}.log"
+            ).read_text()
 
         balance("even", "--throttle", "10M")
         until(lambda: placed.spread(admin.layout()) == ({1: 4, 2: 4, 3: 4}, {1: 2, 2: 2, 3: 2}), 30, "replicas and leaders are even")

@@ -31,7 +31,12 @@ void report_missed(const std::string& kind, const std::string& why) {
 
 Result<ModelsConfig> parse_models_config(const std::string& text) try {
   const nlohmann::json given = parse_json(text);
-  ModelsConfig config{.profile = {{}, given.at("is_ordeal"), given.at("guest_prefix"), given.at("versions")},
+  ModelsConfig config{.profile = {{},
+                                  given.at("is_ordeal"),
+                                  given.at("guest_prefix"),
+                                  given.at("versions"),
+                                  given.at("is_foreign"),
+                                  given.at("has_short_timers")},
                       .kinds = given.at("kinds"),
                       .transaction_version = given.at("transaction_version"),
                       .stall = 1s * given.at("stall_s").get<int>()};
@@ -56,10 +61,11 @@ Result<ModelsConfig> parse_models_config(const std::string& text) try {
 class ReportedProbe {
  public:
   ReportedProbe(env::Env& env, const ModelsConfig& config, const std::string& kind)
-      : probe_({env, std::make_unique<probes::RemoteView>(env, config.brokers), config.profile}, kind,
+      : probe_({env, std::make_unique<probes::RemoteView>(env, config.brokers, config.profile), config.profile}, kind,
                config.transaction_version),
         stall_(config.stall),
-        is_guest_(!config.profile.guest_prefix.empty()) {
+        is_guest_(!config.profile.guest_prefix.empty()),
+        is_foreign_(config.profile.is_foreign) {
     probe_.stop_reconfiguring();  // the trial's faults move the leaders
     probe_.start();
   }
@@ -71,7 +77,8 @@ class ReportedProbe {
     if (has_progressed) say({{"event", "burst"}, {"probe", probe_.kind()}});
     if (const auto& violation = probe_.violation()) {
       report(*violation);
-      if (is_healthy || violation->invariant == probes::kNotPermitted || ++violations_ == kViolationsMax) return end();
+      const bool would_recur = violation->invariant == probes::kNotPermitted || probe_.kind() == "admin";
+      if (is_healthy || would_recur || ++violations_ == kViolationsMax) return end();
       probe_.start();
     }
     if (!is_healthy) return false;
@@ -84,7 +91,14 @@ class ReportedProbe {
     } else if (now < deadline_ && (!has_recovered_ || failures.has_strong_suspect())) {
       return false;
     } else if (!has_recovered_) {
-      report({"NoProgress", fmt::format("the {} probe completed nothing on a healthy cluster", probe_.kind()), now});
+      const std::string last = probe_.steps().empty()
+                                   ? "its topic or coordinator has no leader on which the brokers agree"
+                                   : "its last step: " + probe_.steps().back();
+      const auto text = fmt::format("the {} probe completed nothing on a healthy cluster; {}", probe_.kind(), last);
+      if (is_foreign_)  // its model may wait for something that only Kafka does
+        report_missed(probe_.kind(), text);
+      else
+        report({"NoProgress", text, now});
     }
     return end();
   }
@@ -113,6 +127,7 @@ class ReportedProbe {
   probes::Probe probe_;
   Duration stall_;
   bool is_guest_;
+  bool is_foreign_;
   Instant deadline_ = kForever;
   std::uint64_t bursts_ = 0;
   int violations_ = 0;

@@ -7,7 +7,7 @@ from ordeal.kafka import codec, primitives
 from ordeal.kafka.error_codes import Error
 from ordeal.situations.cluster import only
 from ordeal.situations.episode import Coordinator, Episode, Reply
-from ordeal.situations.outcomes import NotReached, Refused, Violation, require
+from ordeal.situations.outcomes import NotReached, Refused, Unsupported, Violation, require
 
 PARTITIONS = frozenset(range(4))
 TESTED, SPARE = 0, 1  # the partition whose offset is checked, and one whose commits show that a coordinator is current
@@ -149,6 +149,8 @@ class ConsumerMember(Member):
         owned = [{"TopicId": episode.cluster.topic_ids[topic], "Partitions": sorted(self.owned)}] if self.owned else []
         fields = {"InstanceId": self.instance, "RebalanceTimeoutMs": SESSION_MS, "SubscribedTopicNames": [topic], "TopicPartitions": owned}
         reply = self._call("ConsumerGroupHeartbeat", f"owns {sorted(self.owned)} in epoch {self.epoch}", MemberEpoch=self.epoch, **fields)
+        if reply.error == Error.GROUP_ID_NOT_FOUND and not self.epoch and episode.cluster.is_foreign:
+            raise Unsupported("the brokers do not convert a classic group to the consumer protocol")
         if not reply.error:
             self.epoch = reply.body["MemberEpoch"]
             if (assignment := reply.body["Assignment"]) is not None:

@@ -114,7 +114,7 @@ class Log:
         transactional_id: str | None = None,
         version: int | None = None,
         attempts: int = 0,
-        node: int = 0,
+        node: int | None = None,
         acks: int = -1,
     ) -> Reply:
         batch = shaped(batch, self._episode.shape)
@@ -124,7 +124,7 @@ class Log:
             " as producer {ProducerId}, epoch {ProducerEpoch}, sequence {BaseSequence}".format(**batch) if "ProducerId" in batch else ""
         )
         what = f"write {versions.shown(keys_of(batch)).strip('[]')}{sender}"
-        reply = self._episode.call(node or self.at, "Produce", request, what, version, attempts)
+        reply = self._episode.call(self.at if node is None else node, "Produce", request, what, version, attempts)
         if not reply.error and acks == -1:
             self.end = max(self.end, offset_of(reply) + len(batch["Records"]))
             for offset, record in enumerate(batch["Records"], offset_of(reply)):
@@ -137,11 +137,11 @@ class Log:
         require(offset >= end, "inconsistent-offsets", f"{self.at} assigned offset {offset} after it had acknowledged {end - 1}")
         return offset
 
-    def fetch(self, offset: int, max_bytes: int = 1 << 20, node: int = 0, **fields: object) -> codec.Values:
+    def fetch(self, offset: int, max_bytes: int = 1 << 20, node: int | None = None, **fields: object) -> codec.Values:
         partitions = [{"Partition": self.at.number, "FetchOffset": offset, "PartitionMaxBytes": max_bytes}]
         request = {"IsolationLevel": 1, "Topics": [{"Topic": self.at.topic, "Partitions": partitions}], **fields}
-        version = self._episode.cluster.version("Fetch") if node else None  # a follower rejects the versions before FOLLOWER_FETCH
-        reply = self._episode.call(node or self.at, "Fetch", request, f"fetch {self.at} at offset {offset}", version)
+        version = None if node is None else self._episode.cluster.version("Fetch")  # a follower rejects the versions before FOLLOWER_FETCH
+        reply = self._episode.call(self.at if node is None else node, "Fetch", request, f"fetch {self.at} at offset {offset}", version)
         response = reply.body if reply.error == Error.OFFSET_OUT_OF_RANGE else reply.ok()
         fetched = only(response, "Responses", "Partitions")
         if not fetched["Records"]:  # a replica that no longer leads may be behind
@@ -161,12 +161,12 @@ class Log:
                     was, now = versions.shown(expected[field]), versions.shown(record.get(field))
                     raise Violation("corrupt-value", f"offset {offset} of {self.at} was written with {field}={was}, but is read with {now}")
 
-    def read(self, start: int | None = None, node: int = 0) -> list[Record]:
+    def read(self, start: int | None = None, node: int | None = None) -> list[Record]:
         """Returns the committed records."""
         found = (record for fetched in self.scan(start, node) for record in delivered(fetched) if record.offset >= fetched["FetchOffset"])
         return [record for record in found if record.key != FILLER]
 
-    def scan(self, start: int | None = None, node: int = 0) -> list[codec.Values]:
+    def scan(self, start: int | None = None, node: int | None = None) -> list[codec.Values]:
         """Returns a consumer's responses, up to a record that is appended first, so that the result cannot be stale."""
         position, last, blocked = self.start if start is None else start, self.fill(), False
         found: list[codec.Values] = []

@@ -27,6 +27,8 @@ class Producer:
         self.id, self.epoch = response["ProducerId"], response["ProducerEpoch"]
         owner = coordinator or object()
         is_unique = episode.cluster.producer_ids.setdefault(self.id, owner) == owner
+        if not is_unique and episode.cluster.is_foreign:  # otherwise one restart would end every later episode
+            episode.cluster.producer_ids.clear()
         require(is_unique, "reissued-producer-id", f"InitProducerId has returned the producer id {self.id} to two producers")
         if not coordinator:
             self.epoch += int(choices.value_of(episode.shape, choices.PRODUCER_EPOCH))

@@ -15,6 +15,7 @@ VERBS = {ACCEPT: "accepts", RELEASE: "releases", REJECT: "rejects"}
 LOCK_S = 1
 PASSED_OVER_MAX = 4
 DELIVERY_LIMIT = 5  # the brokers' default
+UNKNOWN_SWEEP_S = 10  # a broker may look for expired locks only now and then
 
 
 class ShareGroup:
@@ -63,11 +64,12 @@ class ShareGroup:
         over, the leader must not keep delivering and settling newer records.
         """
         consumer, time_scale = ShareConsumer(self, "last"), self.episode.cluster.time_scale
+        grace_s = time_scale if self.episode.cluster.has_short_timers else UNKNOWN_SWEEP_S
         owed, passed_over, since, lost_fetches = set(self.unsettled), 0, time.monotonic(), self.lost_fetches
 
         def is_drained() -> bool:
             nonlocal passed_over, since, lost_fetches
-            if locks_are_over := time.monotonic() - since > LOCK_S + time_scale:
+            if locks_are_over := time.monotonic() - since > LOCK_S + grace_s:
                 self.write()
             acquired = consumer.fetch(100)
             if acquired and consumer.acknowledge(acquired, ACCEPT) and locks_are_over:

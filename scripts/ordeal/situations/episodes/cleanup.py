@@ -72,6 +72,7 @@ def compacted_transactions(episode: Episode) -> None:
 
 def uncommitted_overwrite(episode: Episode) -> None:
     """A key of a compacted log is overwritten faster than it is replicated."""
+    episode.cluster.need_brokers(2)
     episode.cluster.need("ListOffsets", 5)  # a new leader then returns no end offset until its high watermark has caught up
     (log,), was_ahead = logs(episode, settings=COMPACTED), False
     for _ in range(30):
@@ -89,6 +90,7 @@ def uncommitted_overwrite(episode: Episode) -> None:
 
 def compaction_without_replica(episode: Episode) -> None:
     """A tombstone is written and compacted away while a replica is absent, and that replica later leads."""
+    episode.cluster.need_brokers(2)
     (log,), producer, cluster = logs(episode, settings=COMPACTED), Producer(episode), episode.cluster
     table = Table(episode, log)
     table.write(producer, {"deleted": "v0", "retained": "v0"})

@@ -7,7 +7,7 @@ from ordeal.kafka.error_codes import Error
 from ordeal.situations.clients.logs import COMPACTED, Batch, Log, keys_of, logs, offset_of
 from ordeal.situations.clients.producers import SEQUENCES, Producer
 from ordeal.situations.episode import Episode
-from ordeal.situations.outcomes import NotReached, require
+from ordeal.situations.outcomes import NotReached, Unsupported, require
 
 IN_FLIGHT = 5
 MESSAGE_MAX_BYTES = 20_000  # more than a batch with large headers
@@ -70,6 +70,7 @@ def overtaken_batch(episode: Episode) -> None:
 
 def overtaken_first_batch(episode: Episode) -> None:
     """A broker rejects a new producer's first batch because it does not lead yet, and leads when the second batch arrives."""
+    episode.cluster.need_brokers(2)
     (log,), producer, cluster = logs(episode), Producer(episode), episode.cluster
     first, second = producer.batch(log), producer.batch(log)
     roles, has_failed = cluster.roles(log.at), cluster.watch_failures()
@@ -107,7 +108,7 @@ def sequence_wraps(episode: Episode) -> None:
         producer.sequences[log.at] = SEQUENCES - remaining
         first, *later = [producer.batch(log, {f"r{remaining}{turn}{key}": "" for key in "ab"}) for turn in range(3)]
         if log.produce(first).rejected():
-            raise NotReached("the broker requires that an unknown producer begins with the sequence number 0")
+            raise Unsupported("the broker requires that an unknown producer begins with the sequence number 0")
         for batch in later:
             _retry(log, producer.write(log, batch), log.end - 2)
         written += [first, *later]
@@ -143,6 +144,7 @@ def retry_after_deletion(episode: Episode) -> None:
 
 def retry_after_compaction(episode: Episode) -> None:
     """A batch is retried at a leader that has copied the log after compaction removed its records."""
+    episode.cluster.need_brokers(3)
     (log,), producer, other = logs(episode, settings=COMPACTED), Producer(episode), Producer(episode)
     ((batch, offset),) = _written(log, producer, 1)
     same_segment = {"BaseTimestamp": batch["BaseTimestamp"]}  # the last batch of a segment is never removed entirely

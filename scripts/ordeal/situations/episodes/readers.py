@@ -21,6 +21,7 @@ def _require_fenced(response: codec.Values, log: Log, old: Roles, reader: str, c
 def fetch_in_old_epoch(episode: Episode) -> None:
     """A consumer and a follower miss two elections and keep fetching from the same broker, inside and outside a fetch session."""
     episode.cluster.need("Fetch", 9)
+    episode.cluster.need_brokers(2)
     (log,) = logs(episode)
     old = episode.cluster.roles(log.at)
 
@@ -41,7 +42,8 @@ def fetch_in_old_epoch(episode: Episode) -> None:
     # The metadata can be ahead of the replicas, so only a record shows that the epoch has begun.
     epoch = episode.cluster.roles(log.at, refresh=False).epoch
     episode.until(lambda: log.epoch_of(log.fill()) >= epoch, Overdue(f"{log.at} writes no record in its new leader epoch"))
-    if old.epoch >= 0:  # a follower's late fetch claims no record, so that it cannot advance the high watermark
+    follows = old.epoch >= 0 and not episode.cluster.is_foreign  # the protocol does not say how brokers replicate
+    if follows:  # a follower's late fetch claims no record, so that it cannot advance the high watermark
         request = request_at(0) | {"ReplicaId": next(node for node in old.replicas if node != old.leader)}
         _require_fenced(of_follower := episode.cluster.call(old.leader, "Fetch", request, as_broker=True), log, old, "follower")
     sessions = [{"SessionId": session_id, "SessionEpoch": epoch} for epoch in (1, -1) if session_id]  # -1 closes it
@@ -49,7 +51,7 @@ def fetch_in_old_epoch(episode: Episode) -> None:
         _require_fenced(
             fetch_at(log.end - 1, **session), log, old, "consumer", Circumstance.IN_FETCH_SESSION if session else Circumstance.NONE
         )
-    reached_if(old.epoch < 0 or of_follower.get("Responses"), "the follower's fetch got no response")
+    reached_if(not follows or of_follower.get("Responses"), "the follower's fetch got no response")
 
 
 def _write_epochs(episode: Episode, log: Log, elections: Iterable[int]) -> dict[int, int]:
@@ -98,6 +100,7 @@ def end_of_epoch_after_outage(episode: Episode) -> None:
 
 def end_of_compacted_epoch(episode: Episode) -> None:
     """The end of an epoch is looked up at a leader that has copied the log after compaction removed the next epoch's first records."""
+    episode.cluster.need_brokers(3)
     episode.cluster.need("AlterPartitionReassignments")
     (log,) = logs(episode, settings=COMPACTED)
     ends = _write_epochs(episode, log, (1,))

@@ -6,7 +6,7 @@ import time
 from ordeal.kafka.error_codes import Error
 from ordeal.situations.clients.shares import ACCEPT, DELIVERY_LIMIT, LOCK_S, REJECT, RELEASE, ShareConsumer, ShareGroup
 from ordeal.situations.episode import Episode
-from ordeal.situations.outcomes import NotReached, Overdue, reached_if, require
+from ordeal.situations.outcomes import NotReached, Overdue, Unsupported, reached_if, require
 
 NO_DELIVERY = "the share consumer got no record"
 
@@ -92,6 +92,8 @@ def last_delivery(episode: Episode) -> None:
 
 def late_share_state(episode: Episode) -> None:
     """A leader's write of its state reaches the coordinator after later writes, and again after its successor has loaded the state."""
+    if episode.cluster.is_foreign:
+        raise Unsupported("only Apache Kafka's leaders are known to store their state with a share coordinator")
     consumer, cluster = ShareConsumer(group := ShareGroup(episode), "a"), episode.cluster
     group.write()
     acquired = _acquire(episode, consumer)

@@ -10,8 +10,9 @@ from ordeal.situations.outcomes import Overdue, Unsupported, require
 
 def _write_topic(episode: Episode) -> None:
     cluster = episode.cluster
-    if not cluster.has_metadata_log:
+    if not cluster.orders_changes:
         raise Unsupported("the brokers may delete a topic in the background")
+    cluster.need("DeleteTopics")
     cluster.need("Metadata", 10)  # it has topic ids
     (log,) = logs(episode, settings={})
     for _ in range(2):
@@ -49,7 +50,7 @@ def recreated_topic(episode: Episode) -> None:
     cluster = episode.cluster
     _write_topic(episode)
     away: set[int] = set()
-    if episode.variation != QUIET and cluster.calm_since is None:
+    if episode.variation != QUIET and cluster.calm_since is None and len(cluster.nodes) > 1:
         away = episode.during_faults(lambda: set(cluster.absent), "a replica was absent")
     log, keys = _recreate(episode, cluster.any_node())
     if returning := sorted(away.intersection(cluster.roles(log.at).replicas)):
@@ -59,8 +60,9 @@ def recreated_topic(episode: Episode) -> None:
 
 def deletion_meets_failover(episode: Episode) -> None:
     """The controller fails when it has deleted a topic for a broker, and the topic has been created again."""
+    episode.cluster.need_brokers(3)
     _write_topic(episode)
-    controller = episode.during_faults(lambda: episode.cluster.failing_controller, "the controller failed")
+    (controller,) = episode.during_faults(lambda: episode.cluster.failing_controllers, "the controller failed")
     log, keys = _recreate(episode, episode.random.choice([node for node in episode.cluster.nodes if node != controller]))
     log.expect(keys)
 

@@ -9,7 +9,7 @@ from ordeal.defects.finding import Circumstance
 from ordeal.kafka.error_codes import Error
 from ordeal.situations.clients.logs import ABORT_MARKER, COMMIT_MARKER, Batch, Log, complete_batches, delivered, keys_of, logs, offset_of
 from ordeal.situations.clients.producers import Transactional
-from ordeal.situations.episode import QUIET, Episode
+from ordeal.situations.episode import LATEST, QUIET, Episode
 from ordeal.situations.outcomes import NotReached, Refused, Unsupported, reached_if, require
 
 DIRTY_READ = "aborted-transaction-read"
@@ -109,6 +109,8 @@ def timed_out_transaction(episode: Episode) -> None:
             raise
         raise NotReached("the transaction timed out before its first write") from refusal
     episode.vary(producer.coordinator, first.at)
+    if not episode.cluster.has_short_timers:
+        episode.until_configured(lambda: episode.list_offset(first.at, LATEST, isolation=1) >= first.end, "no transaction timed out")
     _expect({first: []})
     zombie = producer.zombie()
     zombie.send(second, zombie.batch(second))
@@ -134,6 +136,8 @@ def late_end_of_transaction(episode: Episode) -> None:
 
 def _repeat_marker(episode: Episode, log: Log, producer: Transactional, committed: Batch, epochs_ago: int) -> None:
     """Sends the log's last commit marker again during the next transaction, from that coordinator or from an earlier one."""
+    if episode.cluster.is_foreign:
+        raise Unsupported("only Apache Kafka's coordinators are known to send WriteTxnMarkers")
     _expect({log: keys_of(committed)})  # it waits for the marker
     markers = [batch for fetched in log.scan() for batch in complete_batches(fetched) if keys_of(batch) == [COMMIT_MARKER]]
     if not markers:
@@ -210,7 +214,7 @@ def write_races_abort(episode: Episode) -> None:
         producer.add(second)
         if version == 2:
             producer.write(first)
-    if episode.variation != QUIET and cluster.calm_since is None:
+    if episode.variation != QUIET and cluster.calm_since is None and len(cluster.nodes) > 2:
         episode.during_faults(lambda: cluster.are_verifications_late, "verifications were delayed")
     was_in_flight = False
     for producer in producers:
@@ -252,6 +256,7 @@ def coordinator_fails_in_transaction(episode: Episode) -> None:
 
 
 def _fail_over_before_markers(episode: Episode, of_coordinator: bool) -> None:
+    episode.cluster.need_brokers(2)
     committed: dict[Log, list[str]] = {log: [] for log in logs(episode, 3)}
     producer, was_pending = Transactional(episode), False
     for commit in episode.random.sample((True, False), 2):
@@ -277,6 +282,7 @@ def leader_fails_before_marker(episode: Episode) -> None:
 
 def offline_participant(episode: Episode) -> None:
     """A transaction ends while one of its partitions has no leader."""
+    episode.cluster.need_brokers(2)
     partitions, producer, cluster = logs(episode, len(episode.cluster.nodes), replicas=1), Transactional(episode), episode.cluster
     written = {log: keys_of(producer.write(log)) for log in partitions}
     topic = partitions[0].at.topic

@@ -1,6 +1,7 @@
 """The last check of a walk: every in-sync replica is read, and compared with the others and with all acknowledgements."""
 
 from collections import defaultdict
+from collections.abc import Sequence
 
 from ordeal.situations.clients.logs import FOLLOWER_FETCH
 from ordeal.situations.outcomes import NotReached, Violation
@@ -13,7 +14,7 @@ class Comparison:
 
     def __init__(self, walk: Walk):
         self._walk, self._cluster = walk, walk.episode.cluster
-        self._replica_id = CONSUMER if self._cluster.version("Fetch") >= FOLLOWER_FETCH else DEBUGGING_REPLICA
+        self._replica_id = CONSUMER if self._cluster.version("Fetch") >= FOLLOWER_FETCH or self._cluster.is_foreign else DEBUGGING_REPLICA
         self._logs: dict[Subject, dict[int, list[Batch]]] = {}  # of the partitions that have their last record, by replica
 
     def run(self) -> None:
@@ -40,8 +41,13 @@ class Comparison:
                     self._walk.observe(subject, "delivered", node, 0, batches)
 
     def _unread(self, node: int) -> dict[Subject, int]:
-        ends = {one: _end_of(logs[node]) for one, logs in self._logs.items() if node in one.model.roles.isr}
+        ends = {one: _end_of(logs[node]) for one, logs in self._logs.items() if node in self._readable(one)}
         return {one: end for one, end in ends.items() if end < one.model.end}
+
+    def _readable(self, subject: Subject) -> Sequence[int]:
+        """The protocol does not require that followers serve consumers."""
+        roles = subject.model.roles
+        return [roles.leader] if self._cluster.is_foreign else roles.isr
 
     def _is_read(self) -> bool:
         return all(subject.violated for node in self._cluster.nodes for subject in self._unread(node))

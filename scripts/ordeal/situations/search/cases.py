@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from ordeal.situations import choices, disturbances
-from ordeal.situations.choices import DISTURBANCE, Choices, Offered
+from ordeal.situations.choices import DISTURBANCE, NONE, Choices, Offered
 from ordeal.situations.cluster import Cluster
 from ordeal.situations.disturbances import ELECTION, RESTART
 from ordeal.situations.search.operations.administration import AdminClients
@@ -94,14 +94,18 @@ class CaseGenerator:
         generic = disturbances.possible_on(cluster)
         # What a cluster must allow for the disturbances of the search:
         needs = {RELOAD: ELECTION, COMPACTION: disturbances.ROLL, DELETION: RESTART, RETENTION: disturbances.ROLL}
-        self._possible = [name for name in self._clients.DISTURBANCES if needs.get(name, name) in generic]
+        timers, deletes = cluster.has_short_timers, cluster.version("DeleteRecords") >= 0
+        works = {RELOAD: not cluster.is_foreign, COMPACTION: timers, RETENTION: timers, DELETION: deletes}
+        self._possible = [name for name in self._clients.DISTURBANCES if needs.get(name, name) in generic and works.get(name, True)]
         left_out = () if cluster.is_reference else self._clients.ONLY_ON_REFERENCE
         self._operations = {verb: weight for verb, weight in self._clients.OPERATIONS.items() if verb not in left_out}
         self._restarts = [RESTART, *([ABSENCE] if ELECTION in generic and len(cluster.nodes) > 2 else [])]
+        if cluster.is_foreign and self._clients.HAS_MEMBERS:  # the protocol lets a coordinator forget them
+            self._restarts = []
         shapes = choices.shapes_for(cluster)
         if not issubclass(self._clients, LogClients):
             shapes = {choices.VERSIONS: shapes[choices.VERSIONS]}
-        self.offered: Offered = {**shapes, DISTURBANCE: [*self._possible, *self._restarts]}
+        self.offered: Offered = {**shapes, DISTURBANCE: [*self._possible, *self._restarts] or [NONE]}
         self._combinations = choices.covering(self.offered, self._random)
         self._transaction_versions = (1, 2) if cluster.features["transaction.version"] >= 2 else (1,)
 
@@ -110,8 +114,8 @@ class CaseGenerator:
         chance, chosen, restart = self._random, next(self._combinations), self._random.choice(restarts)
         if restart.is_of_all and chosen[DISTURBANCE] == ABSENCE:
             chosen[DISTURBANCE] = RESTART
-        verbs = [chosen[DISTURBANCE]]
-        if chosen[DISTURBANCE] not in self._restarts:
+        verbs = [] if chosen[DISTURBANCE] == NONE else [chosen[DISTURBANCE]]
+        if self._restarts and chosen[DISTURBANCE] not in self._restarts:
             verbs.append(RESTART if restart.is_of_all else self._restarts[-1])
         elif self._possible:
             verbs.append(chance.choice(self._possible))
@@ -157,5 +161,5 @@ class CaseGenerator:
             else:
                 yield from (*cleanup(0.4), *prepared(disturbance))
             yield from chance.sample(checks, (len(checks) + 1) // 2)
-        yield from operations(AT_ENDS)
+        yield from operations(AT_ENDS if chosen else OPERATIONS)
         yield from checks

@@ -13,6 +13,7 @@ Part = Step | str  # a step of a case, or the dimension of a choice
 REPETITIONS, REQUIRED, CONTROLS = 6, 2, 2
 CANDIDATES = 12  # in a pass, while that many remove something
 CONFIRMATION_S, REDUCTION_S = 25, 20  # at most
+FOREIGN_REDUCTION_S = 6  # another broker's trial has more findings to get to
 MISMATCH_TIMEOUT_S = 0.3  # once the failure is confirmed, a read that is only late can at worst make its case less exact
 
 
@@ -53,7 +54,7 @@ class Examination:
 
     def reduce(self) -> None:
         """Each pass tries all removals side by side: first of each kind of step, and then of ever shorter sequences of steps."""
-        self._generation.allow(REDUCTION_S)
+        self._generation.allow(FOREIGN_REDUCTION_S if self._generation.cluster.is_foreign else REDUCTION_S)
         self._generation.mismatch_timeout_s = MISMATCH_TIMEOUT_S * self._generation.cluster.time_scale
         steps = self.failure.case.steps[:-1]
         by_verb = [[step for step in steps if step.verb == verb] for verb in dict.fromkeys(step.verb for step in steps)]

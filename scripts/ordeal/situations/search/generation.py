@@ -37,12 +37,17 @@ class Generation:
 
     def compare(self, cases: Sequence[Case], only_plainly: bool = False) -> list[Outcome]:
         """All plain runs end before the first disturbance."""
-        plain = [self.plain(case) for case in cases]
-        outcomes = self.play({one: one.play_plainly for one in plain})
-        passed = [one for one in plain if outcomes[one] is None and not only_plainly]
-        disturbed = {one: self._timed(self._players.disturbed(one, self._is_over)) for one in passed}
-        outcomes |= self.play({one: functools.partial(one.play_disturbed, self._victim) for one in disturbed.values()})
-        return [outcomes[disturbed.get(one, one)] for one in plain]
+        outcomes = self.run_plainly(cases)
+        return list(outcomes.values()) if only_plainly else self.run_disturbed(outcomes)
+
+    def run_plainly(self, cases: Sequence[Case]) -> dict[Player, Outcome]:
+        return self.play({one: one.play_plainly for one in map(self.plain, cases)})
+
+    def run_disturbed(self, plain: Mapping[Player, Outcome]) -> list[Outcome]:
+        """A case whose plain run has not passed keeps that outcome."""
+        disturbed = {one: self._timed(self._players.disturbed(one, self._is_over)) for one in plain if plain[one] is None}
+        outcomes = self.play({one: functools.partial(one.play_disturbed, self._victim) for one in disturbed.values()})
+        return [outcomes[disturbed[one]] if one in disturbed else outcome for one, outcome in plain.items()]
 
     def plain(self, case: Case) -> Player:
         return self._timed(self._players.plain(case, self._is_over))

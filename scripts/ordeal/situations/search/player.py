@@ -62,7 +62,7 @@ class Player:
 
     def _play(self, steps: tuple[Step, ...], disturb: Callable[[Clients, int], None]) -> Failure | None:
         run = self.run
-        with contextlib.closing(run), contextlib.ExitStack() as cleanup:
+        with contextlib.closing(run), run.expecting_fields(), contextlib.ExitStack() as cleanup:
             cleanup.callback(self._delete_topics)
             done = 0
             try:
@@ -111,7 +111,7 @@ class Player:
     def _disturb(self, victim: int, clients: Clients, number: int) -> None:
         run, step = self.run, self.case.steps[number]
         run.random = random.Random(step.seed)
-        leaders: list[Partition | Coordinator] = [*clients.partitions, *clients.coordinators]
+        leaders: list[Partition | Coordinator] = [*clients.partitions, *(() if run.cluster.is_foreign else clients.coordinators)]
         if step.verb not in (STOP, START, RESTART):
             run.lines.append(f"disturbance: {step.verb}")
         if step.verb in (STOP, RESTART) and self.case.restart == Restart.ISOLATION:

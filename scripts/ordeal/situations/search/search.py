@@ -1,12 +1,14 @@
 """Runs one generation of cases at a time, and examines those that fail."""
 
 import contextlib
+import copy
 import dataclasses
 import itertools
 import math
 import random
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Collection
+from concurrent.futures import ThreadPoolExecutor
 
 from ordeal.situations import settings
 from ordeal.situations.cluster import Cluster
@@ -39,7 +41,7 @@ class Search:
                 self._generators[subject] = CaseGenerator(subject, cluster, f"{seed} {subject}")
                 journal.record_offered(self._generators[subject].offered)
             except Unsupported as reason:
-                journal.record_missed(subject, str(reason))
+                journal.record_unsupported(subject, str(reason))
         possible = restarts.possible_on(cluster)
         self._restarts = itertools.cycle(self._random.sample(possible, len(possible)))
         self._reported: set[tuple[str, ...]] = set()  # the places of confirmed failures
@@ -60,7 +62,10 @@ class Search:
             return generation
 
         generation, failures = generation_of(self._players), []
-        outcomes = generation.compare([case for case, _ in cases])
+        plain = generation.run_plainly([case for case, _ in cases])
+        if cluster.is_foreign:
+            self._examine_each_rule(generation, [one for one in plain.values() if isinstance(one, Failure)])
+        outcomes = generation.run_disturbed(plain)
         missed = sum(isinstance(outcome, NotReached) for outcome in outcomes)
         if generation.is_over() and not cluster.faults_over.is_set() and 2 * missed > len(cases):
             self._journal.record_undecided(cases[0][0].subject, f"only {len(cases) - missed} of {len(cases)} generated cases ended in time")
@@ -71,17 +76,25 @@ class Search:
                 failures.append(outcome)
             else:
                 self._journal.record_reached(case.subject, choices=covered)
-        self._examine(generation, failures)
+        self._examine(generation, [one for one in failures if not (cluster.is_foreign and one.is_plain)])
         if self._lockstep and not cluster.faults_over.is_set():
             self._lockstep.compare([case for case, _ in cases], generation_of)
 
     def _victim(self, kinds: Collection[restarts.Restart]) -> int:
         """A request that Apache Kafka has forwarded to an isolated controller blocks all others for 30 s."""
-        cluster, spared = self._cluster, 0
+        cluster, spared = self._cluster, None
         if restarts.Restart.ISOLATION in kinds and not cluster.is_reference:
             with contextlib.suppress(NotReached):  # any broker will do
                 spared = cluster.active_controller()
         return self._random.choice([node for node in cluster.nodes if node != spared])
+
+    def _examine_each_rule(self, generation: Generation, failures: list[Failure]) -> None:
+        """A new implementation has many defects. Its plain failures are examined side by side, before a restart can add more."""
+        by_name = defaultdict(list)
+        for failure in failures:
+            by_name[failure.finding.name()].append(failure)
+        with ThreadPoolExecutor(max(1, len(by_name))) as pool:
+            list(pool.map(lambda some: self._examine(copy.copy(generation), some), by_name.values()))
 
     def _examine(self, generation: Generation, failures: list[Failure]) -> None:
         """One bug often fails many cases, so this ends with the first new finding. It begins with the simplest, most frequent failure."""
@@ -90,10 +103,14 @@ class Search:
         def order(one: Failure) -> tuple[int, ...]:
             return not self._is_on_record(one), not one.is_plain, -counts[one.place], one.case.needs_restart(), len(one.case.steps)
 
+        has_new_finding = False
         for failure in sorted(failures, key=order):
             subject, text = failure.case.subject, failure.finding.text
             if failure.place in self._reported or self._is_on_record(failure):
                 self._journal.record_violation(failure.finding)
+                continue
+            if has_new_finding:
+                self._journal.record_missed(subject, f"this was not repeated, because another case had failed: {text}")
                 continue
             try:
                 if refuted == EXAMINATIONS_MAX:
@@ -109,11 +126,10 @@ class Search:
             examination.reduce()
             self._reported.add(failure.place)
             finding = dataclasses.replace(examination.failure.finding, needs=examination.failure.case.phrases())
-            if not self._journal.record_violation(finding).defect:
-                return
+            has_new_finding |= not self._journal.record_violation(finding).defect
 
     def _is_on_record(self, failure: Failure) -> bool:
-        """Whether the failure has the evidence of a known defect whose shortest case is not worth the time."""
+        """Whether the failure is accepted, or has the evidence of a known defect whose shortest case is not worth the time."""
         explanation = self._journal.explain(failure.finding)
         is_wanted = self._is_alone and not explanation.accepted_by and explanation.defect not in self._journal.findings
-        return bool(explanation.defect) and not is_wanted
+        return bool(explanation.defect or explanation.accepted_by) and not is_wanted

@@ -18,9 +18,7 @@ from ordeal.config import catalog, plans, scenarios
 from ordeal.errors import OrdealError, usage
 from ordeal.targets.external import command, routes
 from ordeal.injection.delegate import Fault, Injector, Missed
-from ordeal.kafka import schema
-from ordeal.kafka.admin import address_text, call, discover_brokers, endpoints
-from ordeal.kafka.connection import offered_apis
+from ordeal.kafka.admin import address_text, call, discover_brokers, endpoints, served
 from ordeal.kafka.survey import Survey
 from ordeal.targets import capabilities
 from ordeal.targets.external import replication
@@ -102,6 +100,7 @@ class ExternalCluster(Target):
         apis, request = served(self.brokers[first], self.dial), functools.partial(call, self.brokers[first], timeout_s=ANSWER_S, dial=self.dial)
         self._fit(terminal, apis, self._librdkafka_trouble())
         self.survey = Survey(request, first, "DescribeConfigs" in apis)
+        self.software = self.survey.software
         self.verdict_notes += replication.choose(self.spec, len(self.brokers), self.survey, request) + replication.differences(self.spec, self.survey)
         self.left_out += [f"the weaker settings of the topic {name}: {text}" for name, text in replication.weaker_topics(self.spec, self.survey).items()]
         self.spec.nodes = len(self.brokers)
@@ -336,14 +335,6 @@ def _words(step: dict) -> str:
     on = step.get("on")
     target = f"{on.get('from', 'any')} to {on.get('to', 'any')}" if isinstance(on, dict) else on
     return f"{step.get('do', '?')} on {target}"
-
-
-# ---- who is in the cluster ----
-
-def served(broker: tuple[str, int], dial=socket.create_connection) -> dict[str, schema.Range]:
-    """The versions of the APIs that it lists, by name."""
-    offered = offered_apis(lambda: dial(broker, ANSWER_S), "the broker at %s:%d" % broker)
-    return {name: offered[api.key] for name, api in schema.apis().items() if api.key in offered}
 
 
 TARGET = ExternalCluster

@@ -36,7 +36,7 @@ SIGTERM_EXIT = 143  # how a JVM leaves that was asked to: an orderly stop
 
 
 class KafkaBroker(Target):
-    name = "kafka"
+    name = software = "kafka"
     tells_settings = True
     OPTIONS = ("kafka_version", "kafka_home", "kafka_patch", "kafka_mode", "metadata_nodes", "java")
     defaults = {"durability": "page-cache"}  # Kafka's own: an acknowledgement does not wait for the disk

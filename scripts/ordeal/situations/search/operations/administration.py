@@ -58,7 +58,7 @@ class AdminClients(LogClients):
     @classmethod
     def need(cls, cluster: Cluster) -> None:
         cluster.need("AlterUserScramCredentials")
-        if not cluster.has_metadata_log:
+        if not cluster.orders_changes:
             raise Unsupported("the brokers may apply changes in any order")
 
     def _alter(self, api: str, request: codec.Values, what: str) -> bool:
@@ -158,7 +158,7 @@ class AdminClients(LogClients):
         api, what = "DescribeClientQuotas", "describe the quotas"
         components = [{"EntityType": kind, "MatchType": 0, "Match": self._entity} for kind in types]
         reply, found = self.run.call(self._at, api, {"Components": components, "Strict": is_strict}, what), View()
-        for entry in reply.ok()["Entries"]:
+        for entry in reply.ok()["Entries"] or ():
             of = sorted(one["EntityType"] for one in entry["Entity"])
             found |= {f"{row['Key']} of {' and '.join(of)}": row["Value"] for row in entry["Values"]}
         matching = {name: value for name, value in self._quotas.items() if (name[0] == types if is_strict else {*types} <= {*name[0]})}

@@ -33,6 +33,7 @@ class Clients:
     DISTURBANCES: ClassVar[Sequence[str]]  # besides restarts
     ONLY_ON_REFERENCE: ClassVar[Sequence[str]] = ()  # the operations that only Ordeal's broker gets
     IS_SPECIFIED = True  # the protocol leaves an implementation no choice in the responses
+    HAS_MEMBERS = False  # of a group, who outlast the disturbances
     IS_COMPACTED = False  # its own partitions are
 
     def __init__(self, run: Run, first_timestamp: int):

@@ -38,6 +38,7 @@ def member_id(name: str) -> str:
 
 
 class GroupClients(Clients, Generic[AnyMember]):
+    HAS_MEMBERS = True
     CHECKS = ("describe", "fetch_offsets", "commit_as_stale", "heartbeat", "commit")
     DISTURBANCES = (RELOAD, disturbances.RETURN, COMPACTION)
 

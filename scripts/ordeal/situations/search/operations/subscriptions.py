@@ -35,6 +35,7 @@ STRAYS = "the number of owned partitions without a subscription"
 
 
 class Subscriptions(TopicClients):
+    HAS_MEMBERS = True
     CHECKS: ClassVar[Sequence[str]] = ("reconcile", "fetch_offsets")
     DISTURBANCES: ClassVar[Sequence[str]] = (RELOAD, disturbances.RETURN, COMPACTION)
     IS_SPECIFIED = False

@@ -66,7 +66,7 @@ class TableClients(TransactionClients):
             present = {key: pair for key, pair in last.items() if pair[1]["Value"] is not None or self._retains_tombstones}
             return {f"key {shown(key)}": f"{summary(record)}, record {log.position(at)}" for key, (at, record) in present.items()} | ends
 
-        def view(node: int = 0) -> View:
+        def view(node: int | None = None) -> View:
             return table(log.records(first, isolation=1, node=node))
 
         predicted = table(log.predicted(first, 1, self.consumable(log)))

@@ -48,8 +48,10 @@ class TopicClients(LogClients):
 
     @classmethod
     def need(cls, cluster: Cluster) -> None:
-        if not cluster.has_metadata_log:
+        if not cluster.orders_changes:
             raise Unsupported("the brokers may delete a topic in the background")
+        for api in ("DeleteTopics", "CreatePartitions", "IncrementalAlterConfigs"):
+            cluster.need(api)
         cluster.need("Metadata", 10)  # it has topic ids
 
     def create_partitions(self) -> list[Partition]:

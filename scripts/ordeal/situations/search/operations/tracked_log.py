@@ -66,7 +66,7 @@ class TrackedLog(Log):
             return max(results) in deleted and max(results) >= max(self.timestamps[self.deleted :], default=0)
         return min(results) == -1 and max(deleted, default=-1) >= sought
 
-    def records(self, first: int, isolation: int, node: int = 0) -> Contents:
+    def records(self, first: int, isolation: int, node: int | None = None) -> Contents:
         """Reads to the end."""
         offset, found = self.offset_at(first), dict[int, Batch]()
         while True:
