@@ -19,9 +19,9 @@ def frames(sock):
 class Proxy:
     """`change(api, version, body)` returns the response body that the client receives, or None to close the connection."""
 
-    def __init__(self, connect, change):
-        self._connect, self.change = connect, change
-        self._server = socket.create_server(("127.0.0.1", 0))
+    def __init__(self, connect, change, at=("127.0.0.1", 0), change_request=bytes):
+        self._connect, self.change, self._change_request = connect, change, change_request
+        self._server = socket.create_server(at)
         self.address = self._server.getsockname()
         threading.Thread(target=self._accept, daemon=True).start()
 
@@ -39,7 +39,7 @@ class Proxy:
 
         def request(frame):
             pending[frame[4:8]] = struct.unpack_from(">hh", frame)
-            return frame
+            return self._change_request(frame)
 
         def response(frame):
             key, version = pending.pop(frame[:4])

@@ -92,7 +92,7 @@ env::Task<> Probe::run() {
 
 env::Task<> Probe::run(Model* model) {
   const auto valid_until = [model] { return model->valid_until(); };
-  client_.limit(client_.is_guest() ? kStepTimeout : kObserveTimeout, valid_until);  // a first rebalance may be delayed
+  client_.limit(client_.has_short_timers() ? kObserveTimeout : kStepTimeout, valid_until);  // a rebalance may wait
   co_await client_.view().refresh();
   co_await model->begin();
   co_await require_same_leaders();

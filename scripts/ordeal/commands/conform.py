@@ -34,7 +34,7 @@ def parser() -> Parser:
     p = Parser("conform", "Test a broker's protocol conformance. The command sends it the same requests that were sent to Apache Kafka, "
                         "and reports every field in which the responses differ. It uses recorded Kafka responses unless --fresh is given.",
                "  ./ordeal conform\n  ./ordeal conform OffsetCommit 'generated/Fetch*'\n  ./ordeal conform --bootstrap localhost:9092\n"
-               "  ./ordeal conform --broker-command 'mybroker --listen {address}:{client}' --baseline baseline.txt --junit conform.xml")  # fmt: skip
+               "  ./ordeal conform --broker-command 'mybroker --listen {address}:{client}' --baseline baseline.txt")  # fmt: skip
     p.add_argument(
         "what", nargs="*", metavar="API|NAME", help="run only the test cases of these APIs, or with these names (* is a wildcard)"
     )
@@ -225,6 +225,7 @@ def report_results(
     for entry in unneeded:
         terminal.line(f"  this known difference no longer occurs: {entry}")
     terminal.lines(report.table(results))
+    terminal.lines(report.frequent_differences(differing) if len(grouped) > SHOWN else ())
     terminal.lines(f"  fixed, so the baseline no longer needs it: {entry}" for entry in fixed)
     for why, names in report.crashes(differing).items():
         terminal.line(f"  crash: {why}: {', '.join(names)}")

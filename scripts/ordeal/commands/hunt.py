@@ -70,7 +70,8 @@ def _trials(arguments: argparse.Namespace, common: Spec, typed: list[str], first
     is_plan_fixed = obstacle or arguments.plan or common.upgrade_to
     if is_plan_fixed or not targets.find(common.target).controlled:
         # A cluster that outlives the trial gets the topics and elections of situations only on request.
-        turns = [[]] if is_plan_fixed or "compose" not in common.target_options else [[], ["--plan", situation_options.PLAN]]
+        is_copy = "compose" in common.target_options and not is_plan_fixed
+        turns = [["--plan", name] for name in ("mixed", situation_options.PLAN)] if is_copy else [[]]
         campaign.terminal.line(f"ordeal hunt · plan {common.plan_name} · seeds from {first}")
         return lambda number, _: options.of_command(options.command_line(["run", *typed, *turns[number % len(turns)]], first + number))
     time_s = common.time_s if arguments.time else schedules.TIME_S

@@ -1,6 +1,7 @@
 """Reports the results of a comparison as a table by API, as text for each difference, and as JSON, JUnit and HTML."""
 
 import json
+import re
 import shlex
 import tempfile
 import time
@@ -20,6 +21,7 @@ from ordeal.terminal import Terminal
 
 EQUAL, DIFFERING, KNOWN, LACKING, NOT_RUN = "equal", "differing", "excused", "lacking", "not held"
 STATES = (EQUAL, DIFFERING, KNOWN, LACKING, NOT_RUN)
+FREQUENT_SHOWN = 15
 HEADINGS = ("equal", "different", "known diff.", "unsupported", "not run")
 
 
@@ -71,6 +73,23 @@ def grouped(results: list[Result]) -> list[tuple[Result, str]]:
         found = json.dumps([[d.place, d.kafka, d.other] for d in result.differences])
         groups.setdefault((result.case.name.rpartition("@")[0], found), []).append(result)
     return [(group[-1], ranges([c.case.version for c in group[:-1]])) for group in groups.values()]
+
+
+def frequent_differences(results: Iterable[Result]) -> list[str]:
+    """One mistake in a common response affects many test cases. A case counts for the first field that differs, usually its cause."""
+    by_field: dict[tuple[str, str], list[Difference]] = {}
+    for result in results:
+        step = min(one.step for one in result.differences)
+        first = min((one for one in result.differences if one.step == step), key=lambda one: "ErrorCode" not in one.field)
+        api = result.case.steps[step - 1].api
+        by_field.setdefault((api.name if api else result.case.api, re.sub(r"\[.*?]", "[]", first.field)), []).append(first)
+    lines = ["  The most test cases differ first in:"]
+    for (api_name, name), found in sorted(by_field.items(), key=lambda item: -len(item[1]))[:FREQUENT_SHOWN]:
+        one = found[0]
+        lines.append(
+            f"  {len(found):>6}  {api_name} {name}, as in {one.case}: Kafka {_value(one.kafka)[:40]}, here {_value(one.other)[:40]}"
+        )
+    return lines
 
 
 def crashes(results: Iterable[Result]) -> dict[str, list[str]]:

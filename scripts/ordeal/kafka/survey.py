@@ -9,7 +9,7 @@ from ordeal.kafka.codec import Values
 Call = Callable[[str, int, Values], Values]  # sends a request, by its name and version, to one broker
 TOPIC, BROKER = 2, 4  # the resource types of DescribeConfigs
 OTHER = "other"  # a broker that is neither Ordeal's nor Apache Kafka
-OF_THE_TOPIC = 1  # a ConfigSource
+OF_THE_TOPIC, BUILT_IN = 1, 5  # values of ConfigSource
 MIN_ISR, UNCLEAN, FLUSH = DURABILITY = ("min.insync.replicas", "unclean.leader.election.enable", "flush.messages")
 # The highest level of metadata.version that each minor release of Apache Kafka supports.
 RELEASES = {
@@ -70,6 +70,7 @@ class Survey:
         """`describes` is whether the broker serves DescribeConfigs."""
         self.topics: dict[str, Topic] = {}
         self.defaults: dict[str, str] = {}
+        self.changed: dict[str, str] = {}  # those of them that are not the software's own
         self.software = ""
         self.incomplete = "DescribeConfigs is not supported"  # why some settings are not known, or empty
         try:
@@ -86,6 +87,7 @@ class Survey:
         described = describe(call, TOPIC, list(self.topics), list(DURABILITY)) if self.topics else {}
         for name, topic in self.topics.items():
             topic.settings = values_of(described.get(name, []))
-        self.defaults = broker_settings(call, node)
+        rows = describe(call, BROKER, [str(node)]).get(str(node), [])
+        self.defaults, self.changed = values_of(rows), values_of([row for row in rows if row["ConfigSource"] != BUILT_IN])
         missing = sorted(self.topics.keys() - described.keys()) if self.defaults else ["the brokers"]
         self.incomplete = f"DescribeConfigs returned no settings for {missing[0]}" if missing else ""

@@ -57,6 +57,7 @@ class Cluster:
         self.has_short_timers = False  # the brokers are known to apply the settings of the situations
         self.is_reference = True  # the brokers are Ordeal's own, with which the search compares others
         self.is_foreign = False  # they are neither Ordeal's nor Apache Kafka, so they need not have its internal topics
+        self.can_isolate = True  # a fault can cut a leader off from the other brokers, but not from its clients
         self.given_settings: Mapping[str, str] = {}  # that may differ from the defaults
         self.absent: frozenset[int] = frozenset()  # down, paused or isolated, so their metadata may be stale
         self._absences: Counter[int] = Counter()

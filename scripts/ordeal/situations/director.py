@@ -28,6 +28,7 @@ from ordeal.situations.replication.comparison import Comparison
 from ordeal.situations.replication.inspection import Inspection
 from ordeal.situations.replication.walk import WRITERS, Walk
 from ordeal.situations.rounds import Rounds, TimeIsUp, order, per_pass
+from ordeal.situations.search import prelude
 from ordeal.situations.search.schedule import GenerationSchedule
 from ordeal.situations.search.search import Search
 from ordeal.testbed.nemesis import Refused
@@ -73,13 +74,23 @@ class Director:
         self._pursuits = [Pursuit(self._cluster, self._journal, self._seed, name) for name in situations if name in catalog.EPISODES]
         if self._pursuits:
             self._journal.record_offered(offered_on(self._cluster))
-        search = Search(self._cluster, self._journal, self._seed, situations, is_alone=not self._pursuits)
         if not self._cluster.guest_prefix:
+            search = Search(self._cluster, self._journal, self._seed, situations, is_alone=not self._pursuits)
             self.has_rounds_left, composed_rounds = True, ComposedRounds(injector, self._cluster, self._seed, servers)
             self._generations.start(search, min(len(self._schedule) or math.inf, per_pass(composed_rounds.available)), searches_first)
             self.is_searching_alone = bool(self._pursuits) and self._generations.is_due(0)
             self._threads.append(self._thread(self._inject, composed_rounds, rounds))
         self._threads += [self._thread(self._pursue, pursuit) for pursuit in self._pursuits]
+
+    def search_before_plan(self, cluster: Cluster, situations: Collection[str], injector: Injector) -> None:
+        """`cluster` is the same one, without the limits of a guest."""
+
+        def run() -> None:
+            prelude.run(cluster, self._journal, self._seed, situations, injector)
+            self.is_searching_alone = False
+
+        self.is_searching_alone = True
+        self._threads.append(self._thread(run))
 
     def begin_workload(self) -> None:
         """The episodes and the rounds wait for this."""

@@ -17,8 +17,10 @@ SITUATIONS = ("end-of-old-epoch", "lookup-by-time", "retried-batches", "retry-af
 TOPICS_MAX = 2  # per situation, before its last episode
 
 
-def select(names: Iterable[str]) -> dict[str, str]:
-    return {name: text for name, text in catalog.select(names).items() if name in SITUATIONS}
+def select(names: Iterable[str], is_disposable: bool = False) -> dict[str, str]:
+    """A cluster that the trial has started, and will remove, also gets the search."""
+    possible = (*SITUATIONS, *(catalog.AREAS["search"] if is_disposable else ()))
+    return {name: text for name, text in catalog.select(names).items() if name in possible}
 
 
 def clean_up(cluster: Cluster) -> list[str]:

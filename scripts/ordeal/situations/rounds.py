@@ -269,7 +269,7 @@ class Rounds:
             yield began
 
     def _delay(self, senders: list[int], receivers: list[int], by_ms: int, listener: str) -> Fault:
-        return of_links("net.delay", senders, receivers, by=self._scaled(by_ms), listeners=[listener])
+        return of_links("net.delay", senders, receivers, by=self._scaled(by_ms), listeners=self._listeners(listener))
 
     def _late(self, api: str, senders: list[int], receivers: list[int], by_ms: int, reply: bool = False) -> Fault:
         return messages(api, senders, receivers, "delay", by=self._scaled(by_ms), reply=reply)
@@ -281,7 +281,11 @@ class Rounds:
         return [other for other in self._cluster.nodes if other != node]
 
     def _isolation(self, node: int, *listeners: str) -> Fault:
-        return partition([node], [server for server in self._servers if server != node], *listeners)
+        return partition([node], [server for server in self._servers if server != node], *self._listeners(*listeners))
+
+    def _listeners(self, *names: str) -> list[str]:
+        """Another broker may use any of its ports for anything, so all of them are affected."""
+        return [] if self._cluster.is_foreign else list(names)
 
     def _faults(self, *faults: Fault, lingering: bool = False) -> contextlib.AbstractContextManager[None]:
         self.wait(0)
@@ -298,7 +302,7 @@ ALL = OF_LINKS + OF_MESSAGES + OF_PROCESSES
 
 
 def available(brokers: int, verbs: Collection[str]) -> list[Round]:
-    return OF_PROCESSES if brokers < 3 else ALL if MESSAGE in verbs else OF_LINKS + OF_PROCESSES
+    return OF_PROCESSES if brokers < 3 or PARTITION not in verbs else ALL if MESSAGE in verbs else OF_LINKS + OF_PROCESSES
 
 
 def per_pass(rounds: Sequence[Round]) -> int:

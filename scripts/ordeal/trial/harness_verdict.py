@@ -16,6 +16,11 @@ from ordeal.trial import advice, availability, history_verdict, situation_verdic
 from ordeal.trial.verdict_builder import Row, VerdictBuilder
 
 NO_RECOVERY = "the cluster did not recover"
+OF_RUNNING_CLUSTERS = ("external", "docker", "ssh", "kubernetes")
+MORE_FOR_RUNNING_CLUSTERS = (
+    "--plan situations adds the situations that are safe on a running cluster. With --compose, a copy also gets the generated search, "
+    "and with --broker-command, every situation."
+)
 # The fields of trial.json that the checker does not validate. Any of them may be absent.
 FIELDS: dict[str, Any] = {
     "spec": dict, "versions": {str: str}, "phases": {str: int}, "pace": {str: int | float}, "command": str, "software": str,
@@ -44,6 +49,8 @@ def complete(checked: Row, run: Path, promise: str | None, list_all: Callable[[]
         situation_verdict.apply(verdict, run, events, explainer, spec.get("required_situations", ()), faults)
     if option := spec.get("situations_turned_off_by"):
         verdict.add("turned_off", {"by": str(option), "what": "the situations"})
+        if str(option).removeprefix("--target ") in OF_RUNNING_CLUSTERS and verdict.is_passing():
+            verdict.add("next", {"text": MORE_FOR_RUNNING_CLUSTERS, "command": ""})
     if limit_s := spec.get("max_unavailable_s"):
         availability.apply_limit(verdict, measured, limit_s)
     _add_breakdowns(verdict, trial, times)

@@ -95,7 +95,7 @@ def _use_default_faults(spec: Spec) -> None:
     """The rounds of faults need control of the brokers, so the target's default plan takes their place."""
     if spec.rounds:
         raise usage(f"{spec.places['rounds']}: rounds are not supported with --target {spec.target}", "leave them out")
-    if not guest.select(spec.situations):
+    if not guest.select(spec.situations, "compose" in spec.target_options):
         raise usage(f"plan {spec.plan_name}: none of its situations is supported with --target {spec.target}", HELP)
     name = targets.find(spec.target).defaults["plan"]
     plan = plans.parse(plan_text(name).encode(), name)
@@ -105,9 +105,9 @@ def _use_default_faults(spec: Spec) -> None:
 def _reason_against_default(spec: Spec) -> str:
     """Returns the option because of which a trial keeps another default plan, or an empty string."""
     reasons = {
-        f"--target {spec.target}": spec.target not in DEFAULT_FOR,
+        f"--target {spec.target}": spec.target not in DEFAULT_FOR and "compose" not in spec.target_options,
         "--upgrade-to": bool(spec.upgrade_to),
-        "a cluster of fewer than three brokers": spec.nodes < 3 and spec.target != CommandLine.name,
+        "a cluster of fewer than three brokers": spec.nodes < 3 and spec.target in (targets.DEFAULT, "kafka"),
         f"a --time below {DEFAULT_FROM_S}s": spec.time_s < DEFAULT_FROM_S,
         "--max-unavailable": bool(spec.max_unavailable_s),  # its limit was chosen for the faults of `mixed`
     }

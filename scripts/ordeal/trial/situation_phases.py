@@ -6,6 +6,7 @@ import math
 import os
 import shutil
 import time
+from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
@@ -16,6 +17,7 @@ from ordeal.config.spec import Spec
 from ordeal.credentials import secured
 from ordeal.defects.explanation import Explainer
 from ordeal.errors import OrdealError
+from ordeal.kafka.admin import Dial, Endpoint
 from ordeal.kafka.survey import OTHER
 from ordeal.monitoring.monitor import Monitor
 from ordeal.pace import EXTENSION_MAX
@@ -64,15 +66,34 @@ def awaited_rounds(spec: Spec, time_scale: int) -> int:
 def searches_first(target: Target) -> bool:
     """Whether a generation of the search runs before the first round."""
     spec = target.spec
-    is_short = not spec.awaits_rounds and spec.time_s < SEARCH_FROM_S * target.patience**0.5
+    is_short = target.controlled and not spec.awaits_rounds and spec.time_s < SEARCH_FROM_S * target.patience**0.5
     is_selected = bool(spec.situations) and not catalog.select(spec.situations).keys().isdisjoint(catalog.AREAS["search"])
-    return target.controlled and is_selected and (bool(spec.required_situations) or not is_short)
+    return (target.controlled or _is_disposable(target)) and is_selected and (bool(spec.required_situations) or not is_short)
+
+
+def _is_disposable(target: Target) -> bool:
+    return isinstance(target, ExternalCluster) and target.is_disposable()
+
+
+def _own_cluster(target: Target, brokers: Mapping[int, Endpoint], dial: Dial) -> Cluster:
+    """Describes brokers that the trial may change in any way."""
+    has_metadata_log = target.software.partition(" ")[0] in ("ordeal", "kafka") and target.controllers != "zookeeper"
+    cluster = Cluster(brokers, dial, target.patience, target.spec.addresses.port(REPLICATION) * target.controlled, has_metadata_log)
+    cluster.is_reference, cluster.is_foreign = target.controllers == "ordeal", target.software == OTHER
+    cluster.can_isolate = target.controlled and faults.PARTITION in target.spec.faults and not cluster.is_foreign
+    cluster.given_settings, cluster.has_short_timers = target.spec.settings, target.spec.target in ("ordeal", "kafka", "compose")
+    if survey := target.survey:
+        changed = {} if cluster.is_foreign else survey.changed  # another broker has other defaults
+        cluster.given_settings = probes.relevant_settings(survey.defaults) | changed | target.spec.settings
+        cluster.has_short_timers = settings.has_short_timers(survey.defaults)
+    return cluster
 
 
 class SituationPhases:
     def __init__(self, target: Target, run: Path, monitor: Monitor, terminal: Terminal):
         self._target, self._monitor, self._terminal = target, monitor, terminal
-        selected = (catalog.select if target.controlled else guest.select)(target.spec.situations)
+        names = target.spec.situations
+        selected = catalog.select(names) if target.controlled else guest.select(names, searches_first(target))
         self._situations = {name: text for name, text in selected.items() if name != features.NAME}
         self._situations |= features.SITUATIONS if target.software == OTHER else {}
         explainer = Explainer.of_trial(run, json.loads((run / "trial.json").read_bytes()), target.spec.accepted_defects)
@@ -86,7 +107,6 @@ class SituationPhases:
         self._has_workload = False
         with contextlib.ExitStack() as resources:
             self._cluster = self._connect(run, resources)
-            self._cluster.is_foreign = target.software == OTHER
             self.pace = self._cluster.pace
             self.pace.start(run)
             resources.callback(self.pace.close)
@@ -94,6 +114,10 @@ class SituationPhases:
             self._director = Director(self._cluster, self.journal, spec.seed, spec.rounds, spec.sought_finding * spec.minimizes_round)
             resources.callback(self._director.close)
             self._director.start(self._situations, self._injector, target.servers(), self.rounds_awaited, searches_first(target))
+            if isinstance(target, ExternalCluster) and searches_first(target):
+                own = resources.enter_context(contextlib.closing(_own_cluster(target, target.brokers, target.dial)))
+                own.pace = self.pace
+                self._director.search_before_plan(own, self._situations, self._injector)
             self._resources = resources.pop_all()
         monitor.observers.append(self)
 
@@ -111,20 +135,12 @@ class SituationPhases:
         target = self._target
         if isinstance(target, ExternalCluster):
             cluster = Cluster(target.brokers, target.dial, target.patience, has_metadata_log=False)
-            cluster.guest_prefix = f"{target.spec.topic}."
+            cluster.guest_prefix, cluster.is_foreign = f"{target.spec.topic}.", target.software == OTHER
             cluster.given_settings = probes.relevant_settings(target.survey.defaults)
             return cluster
         assert target.controlled
         dial = secured(resources.enter_context(dialer_process.opened(self._monitor.nemesis, run)).dial, target.credentials)
-        brokers = {node: target.endpoint(node) for node in target.nodes()}
-        software = target.software.partition(" ")[0]
-        has_metadata_log = software in ("ordeal", "kafka") and target.controllers != "zookeeper"
-        cluster = Cluster(brokers, dial, target.patience, target.spec.addresses.port(REPLICATION), has_metadata_log)
-        cluster.given_settings, cluster.has_short_timers = target.spec.settings, target.spec.target in ("ordeal", "kafka", "compose")
-        if target.survey:
-            cluster.given_settings = probes.relevant_settings(target.survey.defaults) | target.spec.settings
-            cluster.has_short_timers = settings.has_short_timers(target.survey.defaults)
-        cluster.is_reference = target.controllers == "ordeal"
+        cluster = _own_cluster(target, {node: target.endpoint(node) for node in target.nodes()}, dial)
         can_tier = target.spec.target == "kafka" and cluster.offers("ListOffsets", 8)
         cluster.has_tiered_storage = can_tier and settings.has_tiered_storage(target.spec.settings)
         if target.controllers == "zookeeper":

@@ -279,8 +279,9 @@ class Trial:
     def _search(self) -> float:
         """Returns the time that it took."""
         began = time.monotonic()
-        self._start_plan()
-        assert self._situations
+        if self.target.controlled:  # the plan of another cluster has faults of its own, which must wait
+            self._start_plan()
+        self._situations = SituationPhases(self.target, self.folder, self.monitor, self.terminal)
         self._situations.await_search()
         return time.monotonic() - began
 
@@ -298,14 +299,16 @@ class Trial:
     def _drive(self) -> None:
         s, live = self.spec, self.monitor.live
         searched_s = self._search() if searches_first(self.target) else 0
+        searched_s = searched_s if self.target.controlled else 0  # the steps of a plan need all of its time
         self.phases["drive"] = time.monotonic_ns()
         self.read_back = self._start_clients()
         if "unread" in self.read_back:
             self.terminal.line(f"  not tested: {effective.untold(s, self.read_back)[0]}")
         script = self._start_script() if s.script else None
-        if not script and not self._situations:
+        if not script and not (self._situations and self.target.controlled):
             self._start_plan()
-        if self._situations:
+        if s.situations:
+            self._situations = self._situations or SituationPhases(self.target, self.folder, self.monitor, self.terminal)
             self._situations.begin_workload()
         began = time.monotonic()
         check = self._live_check = failfast.Watch(s, self.folder) if s.fail_fast else None
@@ -366,8 +369,6 @@ class Trial:
             self.monitor.nemesis.call("plan.start", plan=s.plan_text, seed=s.seed, time=f"{round(s.time_s * 1000)}ms", states=states)
         except Refused as refused:
             raise usage(f"plan {s.plan_name}: {refused}", "docs/formats/plan.md describes the format") from refused
-        if s.situations:
-            self._situations = SituationPhases(self.target, self.folder, self.monitor, self.terminal)
 
     def _start_script(self) -> Pending:
         """The reply arrives when the script has ended."""

@@ -38,6 +38,9 @@ class VerdictBuilder:
     def has_reason(self, reason: str) -> bool:
         return reason in self._document["reasons"]
 
+    def is_passing(self) -> bool:
+        return bool(self._document["verdict"] == "pass")
+
     def fail(self, reason: str) -> None:
         self._demote("fail", reason, reason)
 

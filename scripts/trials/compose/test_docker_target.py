@@ -151,3 +151,11 @@ def test_brokers_recover_from_the_plan_dns_in_a_project_that_is_not_isolated(ima
     done = ordeal(tmp_path, *command, "--allow-shared", timeout_s=900)
     assert done.returncode == 0 and len(healed(tmp_path)) == 4, told(done)
     assert "affected 2 responses" not in healed(tmp_path)["failing"], "only the probes were affected"
+
+
+def test_a_project_gets_the_search_and_the_situations_by_default(image, tmp_path):
+    done = ordeal(tmp_path, "run", *compose_file(tmp_path, image), "--rate", "300", "--yes", timeout_s=900)
+    assert done.returncode == 0, told(done)
+    found = {one["name"]: one["status"] for one in verdict(tmp_path)["situations"]}
+    assert {found[name] for name in ("generated-log", "generated-transactions", "retried-batches")} == {"held"}
+    assert any(name.startswith("s") for name in healed(tmp_path)), "the search has restarted a broker"

@@ -97,7 +97,8 @@ class CaseGenerator:
         timers, deletes = cluster.has_short_timers, cluster.version("DeleteRecords") >= 0
         works = {RELOAD: not cluster.is_foreign, COMPACTION: timers, RETENTION: timers, DELETION: deletes}
         self._possible = [name for name in self._clients.DISTURBANCES if needs.get(name, name) in generic and works.get(name, True)]
-        left_out = () if cluster.is_reference else self._clients.ONLY_ON_REFERENCE
+        left_out = [*(() if cluster.is_reference else self._clients.ONLY_ON_REFERENCE)]
+        left_out += self._clients.NOT_ON_FOREIGN if cluster.is_foreign else ()
         self._operations = {verb: weight for verb, weight in self._clients.OPERATIONS.items() if verb not in left_out}
         self._restarts = [RESTART, *([ABSENCE] if ELECTION in generic and len(cluster.nodes) > 2 else [])]
         if cluster.is_foreign and self._clients.HAS_MEMBERS:  # the protocol lets a coordinator forget them

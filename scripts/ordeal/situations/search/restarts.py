@@ -21,7 +21,7 @@ class Restart(Enum):
 
 
 def possible_on(cluster: Cluster) -> list[Restart]:
-    can_isolate = cluster.elects and len(cluster.nodes) > 2
+    can_isolate = cluster.can_isolate and cluster.elects and len(cluster.nodes) > 2
     return [restart for restart in Restart if can_isolate or restart != Restart.ISOLATION]
 
 

@@ -1,5 +1,7 @@
 """`--target command`: any broker that a command line starts. Ordeal assumes only what the broker reports about itself."""
 
+import re
+import shlex
 import shutil
 import tempfile
 import time
@@ -22,6 +24,7 @@ from ordeal.targets.started import StartedBrokers
 from ordeal.terminal import Terminal, count
 
 OPTION = "broker_command"
+LAUNCHERS = re.compile(r"|env|(ba|da)?sh|java|node|python[\d.]*")  # these do not name the broker
 USUAL_SESSION_MIN_MS = 6000  # Apache Kafka's default
 QUICK_START_S = 3  # a single broker that starts sooner waits for no peer and no JVM, so it gets the timeouts of Ordeal's
 
@@ -39,7 +42,8 @@ class CommandLine(Target):
         self._advertised: list[str] = []
         self._left_out: list[str] = []
         self._command: str = spec.target_options.get(OPTION, "")
-        self.title = next((Path(word).name for word in self._command.split()), "the broker").strip("'")
+        program = Path(next(iter(shlex.split(self._command)), "")).name
+        self.title = "the broker" if LAUNCHERS.fullmatch(program) else program
 
     @classmethod
     def add_options(cls, p: Any) -> None:
@@ -61,7 +65,10 @@ class CommandLine(Target):
         self.survey = facts.survey
         self.software = facts.survey.software if facts.survey.defaults else OTHER  # Apache Kafka would have reported its settings
         self.patience = 1 if len(self._ids) == 1 and facts.start_s < QUICK_START_S else Target.patience
-        if not self._is_configurable:
+        if self._is_configurable:
+            written = kafka_properties.properties(self.spec, 1, Path())
+            facts.survey.changed = {key: value for key, value in facts.survey.changed.items() if key not in written}
+        else:
             self.spec.settings = {}
         if self.spec.workload_extra.get("session_timeout_ms") == situation_settings.SESSION_TIMEOUT_MS:
             reported = facts.survey.defaults | self.spec.settings

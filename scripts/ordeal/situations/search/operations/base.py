@@ -32,6 +32,7 @@ class Clients:
     CHECKS: ClassVar[Sequence[str]]  # the operations that show most of the state, and change little
     DISTURBANCES: ClassVar[Sequence[str]]  # besides restarts
     ONLY_ON_REFERENCE: ClassVar[Sequence[str]] = ()  # the operations that only Ordeal's broker gets
+    NOT_ON_FOREIGN: ClassVar[Sequence[str]] = ()  # those that need more than the protocol requires
     IS_SPECIFIED = True  # the protocol leaves an implementation no choice in the responses
     HAS_MEMBERS = False  # of a group, who outlast the disturbances
     IS_COMPACTED = False  # its own partitions are

@@ -157,6 +157,7 @@ class Subscriptions(TopicClients):
 
 
 class ConsumerSubscriptions(Subscriptions):
+    NOT_ON_FOREIGN = ("join_classic",)  # a broker need not convert groups
     OPERATIONS: ClassVar[Mapping[str, float]] = {
         **OF_TOPICS, **OF_MEMBERS, **OF_OFFSETS, "change_subscription": 1, "subscribe_by_pattern": 3, "join_classic": 1,
     }  # fmt: skip
