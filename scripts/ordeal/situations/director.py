@@ -215,7 +215,7 @@ class Director:
             self._journal.record_violation(episode.finding(COMPARED, violation))
             raise TimeIsUp from violation
         except NotReached as reason:
-            self._journal.record_missed(COMPARED, str(reason))
+            self._journal.record_missed(COMPARED, f"{reason}, after: {episode.steps[-1]}" if episode.steps else str(reason))
             raise TimeIsUp from reason
         episode.is_cancelled = bool
         try:

@@ -322,6 +322,8 @@ class Episode:
             "Assignments": [{"PartitionIndex": number, "BrokerIds": list(nodes)} for number, nodes in enumerate(assignments)],
             "Configs": [{"Name": key, "Value": str(value)} for key, value in configs.items()],
         }
+        if self.cluster.is_foreign:  # it may have no replicas to assign
+            topic |= {"NumPartitions": len(assignments), "ReplicationFactor": len(assignments[0]), "Assignments": []}
         what = " ".join(["create", name, *(f"{key}={value}" for key, value in settings.items())])
         reply = self.call(None, "CreateTopics", {"Topics": [topic], "timeoutMs": 2000 * self.cluster.time_scale}, what)
         if reply.error != Error.TOPIC_ALREADY_EXISTS:

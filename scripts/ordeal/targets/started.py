@@ -18,8 +18,9 @@ from ordeal.testbed.nemesis import Nemesis, Refused
 class StartedBrokers:
     """A context manager. The target must be ready."""
 
-    def __init__(self, target: Target, directory: Path):
-        self._target, self._directory = target, directory
+    def __init__(self, target: Target, directory: Path, hint: str = ""):
+        """`hint` follows the error of a broker. By default, it points to the directory."""
+        self._target, self._directory, self._hint = target, directory, hint or f"logs: {paths.shown(directory)}"
 
     def __enter__(self) -> Self:
         target, directory, on_loopback = self._target, self._directory, self._target.network == LOOPBACK
@@ -59,8 +60,5 @@ class StartedBrokers:
         """Returns the exit events of the nodes that have ended by themselves since the last call."""
         return {one["node"]: one for one in self.nemesis.events() if one.get("event") == "node.exit" and not one.get("expected")}
 
-    def log_of(self, node: int) -> str:
-        return last_lines(self._target.log(self._directory, node))
-
-    def error(self, node: int, problem: str, hint: str = "") -> OrdealError:
-        return OrdealError(f"broker n{node} {problem}", hint or f"logs: {paths.shown(self._directory)}", detail=self.log_of(node))
+    def error(self, node: int, problem: str) -> OrdealError:
+        return OrdealError(f"broker n{node} {problem}", self._hint, detail=last_lines(self._target.log(self._directory, node)))

@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Any, Literal
 
 from ordeal.defects.finding import Finding
-from ordeal.kafka.error_codes import Error
+from ordeal.kafka.error_codes import Error, first_error, name_of
 from ordeal.situations import choices
 from ordeal.situations.clients.logs import FOLLOWER_FETCH, Batch, keys_of
 from ordeal.situations.clients.producers import Producer
@@ -247,6 +247,8 @@ class Walk:
         request = {"Acks": acks, "TimeoutMs": timeout_ms, "TopicData": [{"Name": self._topic, "PartitionData": partitions}]}
         acknowledged = set()
         response = self._cluster.call(node, "Produce", request)
+        if error := first_error(response):
+            self.episode.note(f"n{node} returned {name_of(error)} to a write")
         on_wire = acks == -1 and self.read_fetches()
         for topic in response.get("Responses", ()):
             for row in topic["PartitionResponses"]:

@@ -2,7 +2,6 @@
 
 import re
 import shlex
-import shutil
 import tempfile
 import time
 from collections.abc import Mapping
@@ -92,12 +91,9 @@ class CommandLine(Target):
             raise usage(text, "put it into --broker-command, or let that read the file {config}")
 
     def _inspect(self) -> inspection.Facts:
-        """The brokers of that start have a directory of their own, which remains only if they have failed to start."""
-        directory, began = Path(tempfile.mkdtemp(prefix="ordeal-inspect-")), time.monotonic()
-        with StartedBrokers(self, directory) as brokers:
-            facts = inspection.inspect(self, brokers, began)
-        shutil.rmtree(directory)
-        return facts
+        began, hint = time.monotonic(), "docs/reference/targets.md describes the placeholders of --broker-command"
+        with tempfile.TemporaryDirectory(prefix="ordeal-inspect-") as directory, StartedBrokers(self, Path(directory), hint) as brokers:
+            return inspection.inspect(self, brokers, began)
 
     @property
     def _is_configurable(self) -> bool:

@@ -18,7 +18,6 @@ from ordeal.testbed.nemesis import exit_words
 
 POLL_S, RESPONSE_S = 0.05, 5
 APART_S = 20  # after which nodes that list only themselves count as separate clusters
-HINT = "docs/reference/targets.md describes the placeholders of --broker-command"
 
 
 @dataclass(frozen=True)
@@ -54,7 +53,7 @@ def _await_cluster(target: Target, brokers: StartedBrokers) -> dict[int, Endpoin
     trouble, responded = "", None
     while True:
         for node, event in brokers.exits().items():
-            raise brokers.error(node, f"exited with {exit_words(event)} before it responded to Metadata", HINT)
+            raise brokers.error(node, f"exited with {exit_words(event)} before it responded to Metadata")
         try:
             listed = admin.discover_brokers([target.endpoint(1)], brokers.dial, RESPONSE_S)
             responded = responded or time.monotonic()
@@ -69,7 +68,7 @@ def _await_cluster(target: Target, brokers: StartedBrokers) -> dict[int, Endpoin
             text = f"--broker-command: the {len(nodes)} nodes do not form a cluster, because the first lists {count(len(listed), 'broker')}"
             raise usage(text, "use --nodes 1, or tell each node about the others with {voters}, {peers} or {config}")
         if is_late:
-            raise brokers.error(1, f"did not respond to Metadata within {target.start_s} s ({trouble})", HINT)
+            raise brokers.error(1, f"did not respond to Metadata within {target.start_s} s ({trouble})")
         time.sleep(POLL_S)
 
 
