@@ -40,6 +40,7 @@ nav:
       - guides/application.md
       - guides/recipes.md
       - guides/cluster.md
+      - guides/your-broker.md
       - guides/client.md
       - guides/fault-plan.md
       - guides/power-and-disks.md
@@ -89,6 +90,7 @@ nav:
       - evidence/benchmarks.md
       - evidence/default-trials.md
       - evidence/hunts.md
+      - evidence/brokers.md
       - evidence/client-libraries.md
       - evidence/client-bugs.md
       - evidence/correct-programs.md

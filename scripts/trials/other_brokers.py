@@ -62,7 +62,7 @@ def trial(directory, command):
     (directory / "plan.yaml").write_text(WITHOUT_KILLS)
     plan = () if stores_data(command) else ("--plan", "situations" if command.startswith("@") else str(directory / "plan.yaml"))
     done = ordeal(directory, "run", *target_of(command), *plan, "--json", timeout_s=1800)
-    return json.loads(done.stdout) if done.returncode < 3 else {"error": re.findall(r"ordeal: (.*)", done.stderr)[-1]}
+    return json.loads(done.stdout)["verdict"] if done.returncode < 3 else {"error": re.findall(r"ordeal: (.*)", done.stderr)[-1]}
 
 
 def conform(directory, command):

@@ -28,6 +28,7 @@ UNSUPPORTED_VERSION = 35
 NOT_RECORDED = ("GetTelemetrySubscriptions", "PushTelemetry")
 SHOWN = 20  # the number of differing test cases to print
 RERUN_MAX = 100  # the most test cases that are run a second time
+OTHERS_RERUN_MAX = 20  # of another broker, where more differences are not due to a busy machine, and each may wait for a timeout
 
 
 def parser() -> Parser:
@@ -145,7 +146,7 @@ def compare_brokers(arguments: argparse.Namespace, terminal: Terminal, everythin
 
     other, results = one_round(chosen, rounds.CONCURRENCY)
     rerun = [c.case for c in results.values() if needs_rerun(c, known_differences) and c.case.name not in other.crashes]
-    if 0 < len(rerun) <= RERUN_MAX and not other.is_broker_down:
+    if 0 < len(rerun) <= (RERUN_MAX if known_differences else OTHERS_RERUN_MAX) and not other.is_broker_down:
         results |= one_round(rerun, 1)[1]
     if arguments.record:
         responses.keep({c.name for c in everything})

@@ -67,7 +67,7 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
 
 def _trials(arguments: argparse.Namespace, common: Spec, typed: list[str], first: int, campaign: runner.Runner) -> SpecOf:
     obstacle = situation_options.obstacle_of(common, [setting(one)[0] for one in arguments.settings])
-    is_plan_fixed = obstacle or arguments.plan or common.upgrade_to
+    is_plan_fixed = obstacle or arguments.plan or common.upgrade_to or "broker_command" in common.target_options
     if is_plan_fixed or not targets.find(common.target).controlled:
         # A cluster that outlives the trial gets the topics and elections of situations only on request.
         is_copy = "compose" in common.target_options and not is_plan_fixed

@@ -43,13 +43,14 @@ class ComposedRounds(Rounds):
         self._first_leaders = {at: self._cluster.roles(at, refresh=False).leader for at in self._partitions()}
         if self._cluster.effects[RAISE_FEATURE]:
             self._learn_features()
+        ids, controller = self._cluster.nodes, self._cluster.active_controller()  # a step numbers the brokers from 1, whatever their ids
         with self._cluster.failing(), contextlib.ExitStack() as remaining:
-            for step in sparing_controller(steps, self._cluster.active_controller(), len(self._cluster.nodes)):
+            for step in sparing_controller(steps, ids.index(controller) + 1 if controller in ids else 0, len(ids)):
                 on_step(str(step))
                 self._cluster.effects[step.verb] += 0
                 if step.ends:
                     active.pop(step._replace(ends=False)).close()
-                elif lasting := VERBS[step.verb](self, *step.nodes):
+                elif lasting := VERBS[step.verb](self, *(ids[number - 1] for number in step.nodes)):
                     active[step] = remaining.enter_context(contextlib.ExitStack())
                     active[step].enter_context(lasting)
                 self.wait(STEP_S)

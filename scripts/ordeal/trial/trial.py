@@ -260,12 +260,9 @@ class Trial:
         for watcher in self._watchers:
             self.monitor.nemesis.call("spawn", **watcher)
         nodes, live = set(self.target.nodes()), self.monitor.live
-
-        def has_listing() -> bool:
-            return live.ready >= nodes or bool(live.ready - nodes)
-
-        self.monitor.wait_for(has_listing, self.target.start_s, "start", "waiting until every broker is registered")
-        if (missing := sorted(nodes - live.ready)) and (others := sorted(live.ready - nodes)):
+        known, waiting = set(self.target.servers()), "waiting until every broker is registered"
+        self.monitor.wait_for(lambda: live.ready >= nodes or live.ready - known, self.target.start_s, "start", waiting)
+        if (missing := sorted(nodes - live.ready)) and (others := sorted(live.ready - known)):
             hint = "give each broker the id of its node, or use --broker-command, which accepts any ids that do not change"
             raise OrdealError(f"the cluster has a broker with the id {others[0]}, and none with the id {missing[0]}", hint)
         if missing:

@@ -62,12 +62,14 @@ def test_a_dry_run_starts_no_container(image, compose, tmp_path):
     assert done.returncode == 0 and "kafka-3" in done.stdout and "do: net.partition" in done.stdout, told(done)
 
 
-def test_apache_kafka_passes_the_default_plan(kafka, tmp_path):
+def test_apache_kafka_passes_the_plan_mixed(kafka, tmp_path):
     """With transactions, this plan can hit KAFKA-20734."""
     done = ordeal(
         tmp_path,
         "run",
         *compose_file(tmp_path, kafka),
+        "--plan",
+        "mixed",
         "--time",
         "90s",
         "--seed",

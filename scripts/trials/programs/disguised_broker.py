@@ -1,6 +1,6 @@
-"""Ordeal's broker as if it were another one: `disguised_broker.py PROGRAM ADDRESS PORT DIRECTORY [FLAW...]`.
+"""Ordeal's broker as if it were another one: `disguised_broker.py PROGRAM ADDRESS PORT DIRECTORY [PEERS] [FLAW...]`.
 
-It has the id 0, Kafka's default timers, the API versions of a small broker, and no internal topics. Without a flaw, it is correct.
+Its ids begin with 0. It has Kafka's default timers, the API versions of a small broker, and no internal topics. Without a flaw, it is correct.
 """
 
 import os
@@ -49,12 +49,13 @@ def main(program, address, port, directory, *flaws):
         return frame
 
     replication, control, hidden = (f"{address}:{int(port) + offset}" for offset in (1, 2, 3))
+    peers = next((one.split(",") for one in flaws if ":" in one), [control])
     settings = {
-        "node.id": 0,
+        "node.id": peers.index(control),
         "cluster.id": "disguised",
         "listeners": f"CLIENT://{hidden},REPLICATION://{replication},CONTROLLER://{control}",
         "advertised.listeners": f"CLIENT://{address}:{port}",
-        "controller.quorum.voters": f"0@{control}",
+        "controller.quorum.voters": ",".join(f"{node}@{peer}" for node, peer in enumerate(peers)),
         "log.dirs": directory,
     }
     signal.signal(signal.SIGTERM, lambda *_: None)  # the broker gets it too

@@ -104,6 +104,13 @@ def test_a_correct_small_broker_passes_the_default_trial_and_restarts_replace_it
 
 
 @pytest.mark.long
+def test_a_correct_cluster_without_elections_passes_and_faults_cause_its_failovers(tmp_path):
+    done = ordeal(tmp_path, "run", *disguised("{peers}"), "--rate", "300", timeout_s=900)
+    assert done.returncode == 0, told(done)
+    assert situations(tmp_path)["retry-after-failover"]["status"] == "held"
+
+
+@pytest.mark.long
 def test_nodes_that_do_not_form_a_cluster_are_rejected(tmp_path):
     done = ordeal(tmp_path, "run", *disguised(), "--nodes", "2")
     assert done.returncode == 64 and "do not form a cluster" in done.stderr, told(done)
