@@ -155,7 +155,7 @@ def test_a_mismatch_counts_while_a_broker_is_absent():
 
 def test_a_producer_id_may_return_only_to_its_transactional_id():
     response = SimpleNamespace(ok=lambda: {"ProducerId": 7, "ProducerEpoch": 0})
-    episode = SimpleNamespace(call=lambda *_: response, cluster=SimpleNamespace(producer_ids={}), shape={})
+    episode = SimpleNamespace(call=lambda *_: response, cluster=SimpleNamespace(producer_ids={}, is_foreign=False), shape={})
     Producer(episode, Coordinator("a", 1))
     Producer(episode, Coordinator("a", 1))
     for other in (Coordinator("b", 1), None):

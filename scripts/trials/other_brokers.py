@@ -145,7 +145,7 @@ def comparison(brokers):
         "|---" * (1 + len(brokers)) + "|",
         *(f"| {' | '.join((title, *row))} |" for title, row in rows.items()),
     ]
-    lines += ["", *(f"{name} had no trial: {one['trial']['error']}." for name, one in brokers.items() if "error" in one["trial"])]
+    lines += ["", *(f"With {name}, {one['trial']['error']}." for name, one in brokers.items() if "error" in one["trial"])]
     lines += ["", "| Broker | Rule | Result |", "|---|---|---|"]
     for name, results in brokers.items():
         for rule, seen in (one for area in AREAS for one in wrong_in(area, results, kafka)):

@@ -74,6 +74,9 @@ class Director:
         self._pursuits = [Pursuit(self._cluster, self._journal, self._seed, name) for name in situations if name in catalog.EPISODES]
         if self._pursuits:
             self._journal.record_offered(offered_on(self._cluster))
+        for name in situations if len(self._cluster.nodes) < 2 else ():
+            if name in catalog.AREAS["replication"] and name != COMPARED:
+                self._journal.record_unsupported(name, "it needs 2 brokers")
         if not self._cluster.guest_prefix:
             search = Search(self._cluster, self._journal, self._seed, situations, is_alone=not self._pursuits)
             self.has_rounds_left, composed_rounds = True, ComposedRounds(injector, self._cluster, self._seed, servers)

@@ -160,7 +160,7 @@ def resolve(arguments) -> Spec:
         target=target, target_options=targets.options_of(target, arguments), mutations=list(arguments.mutate), settings=settings,
         workload_extra={k: v for k, v in workload.items() if k not in PLAN_WORKLOAD},
         keep=arguments.keep, fail_fast=arguments.fail_fast, out=arguments.out, workload=work.name, order=str(chosen["order"]), workers=int(chosen["workers"]))
-    spec.given_settings = [*cluster.get("config", ()), *dict(map(setting, arguments.settings))]
+    spec.given_settings = sorted({*cluster.get("config", ()), *dict(map(setting, arguments.settings))})
     spec.explicit = [name for name, given in (("rf", given_rf), ("min_isr", given_min)) if given]
     if not targets.find(target).controlled:  # its size is not known yet
         spec.nodes = max(spec.nodes, spec.rf)

@@ -27,7 +27,6 @@ from ordeal.situations.replication import checks, observations
 from ordeal.situations.replication.checks import ON_WIRE, PartitionChecks
 from ordeal.situations.replication.contents import Contents
 from ordeal.situations.replication.eligibility import ELR_INSPECTED
-from ordeal.situations.replication.model import SITUATIONS
 from ordeal.tail import Tail
 from ordeal.testbed.nemesis import Nemesis
 
@@ -329,9 +328,6 @@ class Walk:
         self._cluster.forget_topic(self._topic)
 
     def record_coverage(self) -> None:
-        if len(self._cluster.nodes) < 2:
-            for name in SITUATIONS.keys() - {checks.COMPARED}:
-                self._journal.record_unsupported(name, "it needs 2 brokers")
         if not self._journal.reached["isr-inspected"]:
             self._journal.record_missed("isr-inspected", "no follower reported its log end after an election")
         if (not self._cluster.dates_metadata or self.suspicions[False] > self.suspicions[True]) and self.read_fetches():

@@ -56,14 +56,14 @@ class CommandLine(Target):
 
     def make_ready(self, terminal: Terminal) -> None:
         self._check_usage()
-        if self.spec.situations and self._is_configurable:
-            self.spec.settings = situation_settings.for_kafka(self.spec.settings, known=None)
         terminal.live("inspect", f"starting {self.title}")
         facts = self._inspect()
         self._ids, self._advertised = facts.ids, list(map(address_text, facts.advertised))
         self.survey = facts.survey
         self.software = facts.survey.software if facts.survey.defaults else OTHER  # Apache Kafka would have reported its settings
         self.patience = 1 if len(self._ids) == 1 and facts.start_s < QUICK_START_S else Target.patience
+        if self._is_configurable and self.spec.situations and self.software.startswith("kafka"):
+            self.spec.settings = situation_settings.for_kafka(self.spec.settings, known=None)
         if self._is_configurable:
             written = kafka_properties.properties(self.spec, 1, Path())
             facts.survey.changed = {key: value for key, value in facts.survey.changed.items() if key not in written}
