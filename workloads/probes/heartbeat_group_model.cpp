@@ -56,7 +56,7 @@ class HeartbeatGroupModel final : public Model {
     observed_at_ = client_->now();
     // A refused write delays a removal by a second, and a coordinator without followers cannot write.
     for (Member& member : members_) {
-      if (member.state != State::active && gap < 700ms &&
+      if (member.state != State::active && gap < 700ms && !client_->is_foreign() &&
           client_->existing_partition(offsets_.coordinator()).in_sync > 1)
         member.silence += gap;
       require(member.silence < latest(config_.session_timeout) + 4s, kMembership,

@@ -194,7 +194,7 @@ class TransactionModel final : public Model {
   // A leader verifies a write with the coordinator in its own metadata, even if that one is deposed. A fenced epoch
   // must be refused regardless in transaction version 2, where every marker raises the epoch.
   void skip_if_coordinator_is_stale(const Producer& producer, Identity identity, const TopicPartition& at) const {
-    if (is_v2_ && identity != producer.identity) return;
+    if (client_->is_foreign() || (is_v2_ && identity != producer.identity)) return;
     const TopicPartition& coordinator = producer.coordinator;
     const Leader known = client_->existing_partition(coordinator, client_->view().leader_of(at).node).leader;
     if (known.epoch != client_->leader_epoch(coordinator)) throw Inconclusive{};

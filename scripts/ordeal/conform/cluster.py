@@ -40,6 +40,10 @@ def spec_of(target: str, nodes: int, options: dict[str, str]) -> Spec:
     return replace(cluster_spec(target, nodes, "page-cache", SETTINGS, options), partitions=1)
 
 
+class SetupFailed(Exception):
+    """A precondition of a test case could not be set up in the cluster."""
+
+
 class Cluster:
     """A context manager in which the brokers are running. `brokers` maps each broker id to its address."""
 
@@ -129,8 +133,11 @@ class Started(Cluster):
         self.running.kill(node)
 
     def start(self, node: int) -> None:
-        self.running.start(node)
         self._killed.discard(node)
+        try:
+            self.running.start(node)
+        except OrdealError as error:
+            raise SetupFailed(error.message) from error
 
     def failure(self) -> str:
         if not (silent := [node for node in self.brokers.keys() - self._killed if not self.responds(node)]):

@@ -5,7 +5,7 @@ import time
 from typing import Any
 
 from ordeal.conform.cases import Case, Step
-from ordeal.conform.cluster import Cluster
+from ordeal.conform.cluster import Cluster, SetupFailed
 from ordeal.conform.stage import NotReady, Stage, error_codes
 from ordeal.errors import usage
 from ordeal.kafka import codec, schema
@@ -21,10 +21,6 @@ RETRY_S, PAUSE_S = 10.0, 0.01
 _VARIABLE = re.compile(r"\$(\w+)([+-]\d+)?")
 
 Outcome = dict[str, Any]  # the response under `answer`, or under `ended` the reason why there is none
-
-
-class SetupFailed(Exception):
-    """A precondition of the test case could not be set up in the cluster."""
 
 
 def run(case: Case, cluster: Cluster, stage: Stage) -> list[Outcome]:

@@ -9,7 +9,7 @@ from typing import Any
 
 from ordeal.conform import execution, stage
 from ordeal.conform.cases import Case
-from ordeal.conform.cluster import Cluster
+from ordeal.conform.cluster import Cluster, SetupFailed
 from ordeal.kafka import schema
 from ordeal.terminal import Terminal, count
 
@@ -121,7 +121,7 @@ class _Runner:
             outcomes, problem = [], ""
             try:
                 outcomes = execution.run(case, self._cluster, self._stage)
-            except execution.SetupFailed as error:
+            except SetupFailed as error:
                 problem = str(error)
             if problem or any("ended" in outcome for outcome in outcomes):
                 with checking:

@@ -13,13 +13,13 @@ SITUATIONS = ("end-of-old-epoch", "lookup-by-time", "retried-batches", "retry-af
               "rejected-batch", "sequence-wraps", "deleted-prefix", "interleaved-transactions", "waiting-reader", "fenced-producer",
               "late-end-of-transaction", "retried-commit", "concurrent-first-writes", "leader-fails-before-marker", "probe-log",
               "probe-transactions", "probe-classic-group", "probe-consumer-group", "probe-share-group", "probe-share-partition",
-              "probe-admin", "advertised-features")  # fmt: skip
+              "probe-admin")  # fmt: skip
 TOPICS_MAX = 2  # per situation, before its last episode
 
 
 def select(names: Iterable[str], is_disposable: bool = False) -> dict[str, str]:
     """A cluster that the trial has started, and will remove, also gets the search."""
-    possible = (*SITUATIONS, *(catalog.AREAS["search"] if is_disposable else ()))
+    possible = (*SITUATIONS, *catalog.AREAS["features"], *(catalog.AREAS["search"] if is_disposable else ()))
     return {name: text for name, text in catalog.select(names).items() if name in possible}
 
 

@@ -81,7 +81,7 @@ def _own_cluster(target: Target, brokers: Mapping[int, Endpoint], dial: Dial) ->
     cluster = Cluster(brokers, dial, target.patience, target.spec.addresses.port(REPLICATION) * target.controlled, has_metadata_log)
     cluster.is_reference, cluster.is_foreign = target.controllers == "ordeal", target.software == OTHER
     cluster.can_isolate = target.controlled and faults.PARTITION in target.spec.faults and not cluster.is_foreign
-    cluster.given_settings, cluster.has_short_timers = target.spec.settings, target.spec.target in ("ordeal", "kafka", "compose")
+    cluster.given_settings, cluster.has_short_timers = target.spec.settings, target.name in ("ordeal", "kafka", "ordeal-containers")
     if survey := target.survey:
         changed = {} if cluster.is_foreign else survey.changed  # another broker has other defaults
         cluster.given_settings = probes.relevant_settings(survey.defaults) | changed | target.spec.settings

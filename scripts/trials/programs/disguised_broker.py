@@ -1,6 +1,7 @@
 """Ordeal's broker as if it were another one: `disguised_broker.py PROGRAM ADDRESS PORT DIRECTORY [PEERS] [FLAW...]`.
 
-Its ids begin with 0. It has Kafka's default timers, the API versions of a small broker, and no internal topics. Without a flaw, it is correct.
+Its ids begin with 0. It has Kafka's default timers, the API versions of a small broker, and no internal topics.
+Without a flaw, it is correct.
 """
 
 import os

@@ -271,11 +271,16 @@ class StepFaults:
 
     def _stop(self, restarts: contextlib.ExitStack, verb: str = "proc.kill", with_static: bool = False, **params: str) -> None:
         """The instance stays down until `restarts` is closed, unless it has already exited by itself."""
+        exits = self.timers.own_exits(self._instance)
+
+        def has_exited() -> bool:
+            return self._instance in self.down or self.timers.own_exits(self._instance) > exits
+
         try:
             restarts.enter_context(self._active(verb, "", None, **params))
         except NotReached:
-            self._monitor.tick()
-            if self._instance not in self.down:
+            self._monitor.wait_for(has_exited, BRIEF_S)  # the nemesis can miss a process before it has reported its exit
+            if not has_exited():
                 raise
         restarts.callback(self.timers.expire, self._instance, with_static)
 
