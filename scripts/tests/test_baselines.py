@@ -49,6 +49,10 @@ def test_an_entry_is_gone_only_if_it_was_tested_and_nothing_of_it_has_failed():
     assert baseline.text_of(["b.*"], ["b.one", "c", "a"]).splitlines()[1:] == ["b.*", "a", "c"]
 
 
+def test_a_rule_that_is_broken_in_several_places_is_listed_for_all_situations():
+    assert baseline.generalized(["a.x", "a", "b.x", "c"]) == ["a.*", "a", "b.x", "c"]
+
+
 def test_another_broker_does_not_get_the_name_of_a_defect_of_kafka(tmp_path):
     late = Finding("hanging-transaction", "", situation="late-write", circumstance=Circumstance.WRITE_AFTER_MARKER)
     assert Explainer(tmp_path, "").explain(late).resembles == "KAFKA-14402"

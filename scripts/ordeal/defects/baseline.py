@@ -2,6 +2,7 @@
 
 import argparse
 import re
+from collections import Counter
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 
@@ -53,6 +54,12 @@ def lists(entries: Iterable[str], name: str) -> bool:
 def gone(entries: Sequence[str], passed: Sequence[str], failed: Sequence[str]) -> list[str]:
     """Returns the entries that match something that was tested, and nothing that has failed."""
     return [one for one in entries if any(matches(one, name) for name in passed) and not any(matches(one, name) for name in failed)]
+
+
+def generalized(findings: Sequence[str]) -> list[str]:
+    """A defect that breaks a rule in several situations will break it in others next time, so one entry stands for all of them."""
+    counts = Counter(name.partition(".")[0] for name in findings)
+    return [f"{rule}.*" if dot and counts[rule] > 1 else name for name in findings for rule, dot, _ in [name.partition(".")]]
 
 
 def text_of(entries: Iterable[str], failed: Iterable[str]) -> str:

@@ -59,7 +59,7 @@ def _apply_baseline(verdict: VerdictBuilder, run: Path, events: list[Row], expla
     of_situations = [f"{name}.{one}" for name in {*PROPERTIES, *(row["name"] for row in verdict.properties)} for one in reached]
     if gone := baseline.gone(explainer.expected, checked + of_situations, list(verdict.groups)):
         verdict.add("notes", f"these entries of the baseline were tested and did not occur, so they may be fixed: {', '.join(gone)}")
-    failed = [name for name, group in verdict.groups.items() if group.status == "violated"]
+    failed = baseline.generalized([name for name, group in verdict.groups.items() if group.status == "violated"])
     if failed and (explainer.is_foreign or explainer.expected):
         unlinked(run / baseline.FILE).write_text(baseline.text_of(explainer.expected, failed), encoding="utf-8")
         text = f"To fail only for new findings, keep a copy of {paths.shown(run / baseline.FILE)} and give it to --baseline."

@@ -114,7 +114,7 @@ class Walk:
             return self._sees_fetches
 
     def reach(self, partition: int, situation: str) -> None:
-        if (situation, partition) not in self._seen:
+        if (situation, partition) not in self._seen and len(self._cluster.nodes) > 1:  # a single broker that loses data resembles some
             self._seen.add((situation, partition))
             self._journal.record_reached(situation)
 

@@ -106,11 +106,11 @@ class Search:
         has_new_finding = False
         for failure in sorted(failures, key=order):
             subject, text = failure.case.subject, failure.finding.text
-            if failure.place in self._reported or self._is_on_record(failure):
-                self._journal.record_violation(failure.finding)
-                continue
             if has_new_finding:
                 self._journal.record_missed(subject, f"this was not repeated, because another case had failed: {text}")
+                continue
+            if failure.place in self._reported or self._is_on_record(failure):
+                self._journal.record_violation(failure.finding)
                 continue
             try:
                 if refuted == EXAMINATIONS_MAX:
