@@ -95,6 +95,13 @@ def test_a_correct_cluster_passes_every_operation(built):
             cases = [case for case, not_reached in zip(cases, outcomes) if not_reached]
 
 
+def test_a_correct_cluster_passes_consecutive_writes_to_deleted_topics(built):
+    case = case_of("generated-transactions", ["write_in_transaction", *["write_to_deleted_topic"] * 6])
+    with restartable_cluster() as (cluster, stopped):
+        (generation := Generation(Players(cluster), stopped, victim=1)).allow(600)
+        assert generation.plain(case).play_plainly() is None
+
+
 @pytest.mark.long
 def test_a_correct_cluster_passes_cases_of_every_subject(built, tmp_path):
     events = events_of_generation(tmp_path, SUBJECTS, nodes=4)

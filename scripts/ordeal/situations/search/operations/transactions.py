@@ -49,6 +49,7 @@ class TransactionClients(LogClients):
         super().__init__(run, first_timestamp)
         self.transactional: dict[str, TransactionalWriter] = {}
         self._zombies: list[Transactional] = []  # in an epoch before the latest InitProducerId of their id
+        self._deleted_topics = 0
 
     @classmethod
     def need(cls, cluster: Cluster) -> None:
@@ -188,7 +189,8 @@ class TransactionClients(LogClients):
 
     def write_to_deleted_topic(self, chance: random.Random) -> None:
         """The transaction must complete without the marker of that partition."""
-        run, name = self.run, f"{self.run.name}.deleted{len(self.run.views)}"
+        self._deleted_topics += 1  # a name is used once: a producer would continue its sequence in the recreated topic
+        run, name = self.run, f"{self.run.name}.deleted{self._deleted_topics}"
         self._begin(writer := self._writer(chance))
         with run.uncompared(is_shown=True):
             run.create_topic([run.cluster.nodes[:REPLICAS]], {}, name)
