@@ -1,5 +1,6 @@
 """When a step counts as reached, and what the checks conclude from deleted inputs and from offsets that another broker stores."""
 
+import contextlib
 import json
 from unittest.mock import MagicMock
 
@@ -39,6 +40,29 @@ def test_a_step_that_must_begin_at_a_commit_is_injected_but_not_reached_without_
         with pytest.raises(NotReached, match=f"no {commit} of the instance was intercepted"):
             faults.inject(Step("", "", failure), 1)
     assert begun[:2] == ["app.request", "net.partition"] and faults.has_injected
+
+
+@pytest.mark.parametrize("exit_is_reported", ["before the kill", "after the kill", "never"])
+def test_an_instance_that_its_kill_misses_has_reached_the_step_if_it_had_exited_although_it_is_running_again(exit_is_reported):
+    processes = MagicMock()
+    faults = StepFaults(processes, MagicMock(), MagicMock(), MagicMock(commit_interval_s=1), MagicMock())
+    faults.timers.expire = MagicMock()
+
+    def exit_by_itself():
+        faults.timers.event({"event": "app.exit", "id": "c101", "t": 0})
+        faults.down.add(1)
+
+    def send(_, do="", **__):
+        if (do, exit_is_reported) in (("app.request", "before the kill"), ("proc.kill", "after the kill")):
+            exit_by_itself()
+        if do == "proc.kill":
+            faults.down.clear()
+        return MagicMock(reply={"status": "missed" if do == "proc.kill" else "begun", "evidence": "c101 is not running"})
+
+    processes.monitor.nemesis.send, processes.monitor.wait_while = send, lambda pending, *_: pending.reply
+    with pytest.raises(NotReached, match="is not running") if exit_is_reported == "never" else contextlib.nullcontext():
+        faults.inject(Step("", "Produce", "too-large"), 1)
+    assert faults.timers.expire.called == (exit_is_reported != "never")
 
 
 def test_a_rebalance_ends_a_session_only_after_the_longest_rebalance_timeout():

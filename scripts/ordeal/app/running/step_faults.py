@@ -271,10 +271,11 @@ class StepFaults:
 
     def _stop(self, restarts: contextlib.ExitStack, verb: str = "proc.kill", with_static: bool = False, **params: str) -> None:
         """The instance stays down until `restarts` is closed, unless it has already exited by itself."""
-        exits = self.timers.own_exits(self._instance)
+        was_down, exits = self._instance in self.down, self.timers.own_exits(self._instance)
 
         def has_exited() -> bool:
-            return self._instance in self.down or self.timers.own_exits(self._instance) > exits
+            """It may have been restarted since the nemesis missed it."""
+            return was_down or self.timers.own_exits(self._instance) > exits
 
         try:
             restarts.enter_context(self._active(verb, "", None, **params))
