@@ -7,6 +7,7 @@ import random
 import threading
 from collections import Counter
 from types import SimpleNamespace
+from unittest.mock import MagicMock
 
 import pytest
 from test_harness_verdict import checked
@@ -17,7 +18,7 @@ from ordeal.kafka import batches, codec, compression, schema, versions
 from ordeal.kafka.differences import ABSENT
 from ordeal.kafka.primitives import Malformed
 from ordeal.pace import Pace
-from ordeal.situations import catalog, choices
+from ordeal.situations import catalog, choices, coordinators
 from ordeal.situations.clients.producers import Producer
 from ordeal.situations.cluster import Partition, Roles
 from ordeal.situations.episode import Coordinator
@@ -28,6 +29,7 @@ from ordeal.situations.search.cases import SUBJECTS
 from ordeal.situations.search.operations.administration import is_lost_credential
 from ordeal.situations.search.operations.logs import DELETION, RETENTION
 from ordeal.situations.search.operations.sessions import SessionClients
+from ordeal.situations.search.operations.topics import HARMLESS, is_inherited
 from ordeal.situations.search.operations.tracked_log import MAX_TIMESTAMP, TrackedLog
 from ordeal.situations.search.player import is_former_leaders
 from ordeal.situations.search.run import Difference, Run
@@ -143,6 +145,29 @@ def test_each_verb_that_a_case_can_have_is_an_operation(clients):
 def offline_run():
     cluster = SimpleNamespace(time_scale=1, brokers={}, pace=Pace(), closed=threading.Event(), failures_begun=0, failures_ended=0)
     return Run(cluster, "run", 1, {}, None)
+
+
+@pytest.mark.parametrize(
+    ("brokers", "topics", "software", "is_left_out"),
+    [
+        (2, {}, "kafka 4.4", True),
+        (3, {}, "kafka 4.4", False),
+        (2, {"__share_group_state": 0}, "kafka 4.4", False),
+        (2, {}, "ordeal", False),
+    ],
+)
+def test_share_groups_are_left_out_only_if_their_topic_cannot_be_created(brokers, topics, software, is_left_out):
+    cluster = MagicMock(nodes=range(brokers), is_foreign=False)
+    survey = MagicMock(topics=topics, software=software, defaults={"share.coordinator.state.topic.replication.factor": "3"})
+    coordinators.leave_out_unavailable(cluster, survey)
+    assert [call.args[0] for call in cluster.stop_using.call_args_list] == ["ShareFetch"] * is_left_out
+
+
+@pytest.mark.parametrize(
+    ("expected", "found", "is_explained"), [(None, "1", True), (None, "2", False), ("2", "1", False), ("1", None, False)]
+)
+def test_a_deleted_topic_explains_only_its_own_value_where_none_is_set(expected, found, is_explained):
+    assert is_inherited(Difference("", "", HARMLESS, expected, found), {"1", None}) == is_explained
 
 
 def test_a_mismatch_counts_while_a_broker_is_absent():

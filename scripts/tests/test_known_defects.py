@@ -16,6 +16,8 @@ TRUNCATION = "Truncating t-9 to offset 7 below high watermark 8"
 RELOADING = "[ProducerStateManager partition=t-9] Reloading the producer state snapshots"
 DELETED = "Deleted producer state snapshot data/t-9/00000000000000000007.snapshot.deleted."
 LOADED = f"[partition=t-9] Loading producer state from snapshot file '/logs/t-9/{20:020}.snapshot'"
+CREATED = "Created log for partition t-0 in /logs/t-0 with properties {}"
+RECOVERED = "[LogLoader partition=t-0, dir=/logs] Recovering unflushed segment 0. 0 recovered for t-0."
 REJECTED = "for producer 1 at offset 25 in partition t-9: {} (incoming seq. number), 8 (current end sequence number)"
 
 
@@ -35,6 +37,13 @@ CASES = {
     "deleted-timestamp": (violation("wrong-lookup", Circumstance.DELETED_RECORD_COUNTED), [], "", ""),
     "deleted-divergence": (violation("hanging-transaction", Circumstance.DIVERGED_BELOW_START), [], "2.0.0", ""),
     "lost-credential": (violation("changed-response", Circumstance.CREDENTIAL_LOST), [], "3.4.1", ""),
+    "inherited-settings": (violation("wrong-metadata", Circumstance.SETTING_INHERITED), [], "3.2.3", ""),
+    "lost-deletion": (
+        Finding("wrong-log-content", "", circumstance=Circumstance.START_REGRESSED, prefix="t-", situation="s"),
+        [CREATED, RECOVERED],
+        "",
+        "",
+    ),
     "repeated-marker": (violation("lost-commit", Circumstance.MARKER_REPEATED), [], "", ""),
     "KAFKA-14402": (violation("hanging-transaction", Circumstance.WRITE_AFTER_MARKER), [], "", "3.5.2"),
     "KAFKA-13194": (violation("wrong-table", Circumstance.UNCOMMITTED_OVERWRITE), [], "", "3.0.2"),
@@ -80,6 +89,16 @@ def test_a_defect_explains_nothing_without_its_evidence_or_beyond_its_properties
     assert outcome(tmp_path, dataclasses.replace(finding, circumstance=""), [], software) == "new"
     assert outcome(tmp_path, dataclasses.replace(finding, property="corrupt-value"), lines, software) == "new"
     assert outcome(tmp_path, finding, lines, software, others) == "known"
+
+
+@pytest.mark.parametrize(
+    ("lines", "expected"),
+    [([CREATED, RECOVERED], "accepted"), ([CREATED], "new"), ([CREATED, RECOVERED.replace("t-0", "u-0")], "new"), ([], "accepted")],
+)
+def test_a_lost_deletion_needs_a_crash_of_every_replica(tmp_path, lines, expected):
+    (tmp_path / "nodes" / "2").mkdir(parents=True)
+    (tmp_path / "nodes" / "2" / "broker.log").write_text("".join(f"{line}\n" for line in lines))
+    assert outcome(tmp_path, *CASES["lost-deletion"][:2]) == expected
 
 
 @pytest.mark.parametrize(

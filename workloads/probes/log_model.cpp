@@ -39,8 +39,10 @@ class LogModel final : public Model {
     require(end >= this->end(), kLogReads,
             fmt::format("the log ends at {}, but {} was acknowledged", end, this->end() - 1));
     const Offset start = (co_await log_.list_offset(wire::kEarliestTimestamp)).offset;
-    require(start >= start_ && start <= std::max(deleted_, records_.front().offset), kLogReads,
-            fmt::format("the log starts at {}, although records were deleted up to {}", start, deleted_));
+    const std::string wrong_start =
+        fmt::format("the log starts at {}, although records were deleted up to {}", start, deleted_);
+    if (start < start_) throw Violation{kLogReads, wrong_start, {}, "start-regressed"};
+    require(start <= std::max(deleted_, records_.front().offset), kLogReads, wrong_start);
     start_ = start;
   }
 

@@ -103,6 +103,8 @@ def _refuse(arguments) -> None:
         raise usage("--rounds must be at least 1")
     if (arguments.what in ("moves", "tls", "verdict") or arguments.only == SCALE) and arguments.full:
         raise usage("--full is an option of `bench versus`")
+    if (implied := targets.chosen(arguments)) != targets.DEFAULT:
+        arguments.target = implied
     if arguments.what not in BESIDE_ANOTHER and not ((arguments.only == SCALE or arguments.what == "verdict") and arguments.target):
         given = next((name for name in VERSUS_ONLY if getattr(arguments, name, None)), None)
         if given:

@@ -29,6 +29,8 @@ class Circumstance(StrEnum):
     END_IN_COMPACTED_EPOCH = "end-in-compacted-epoch"  # the returned offset lies among the removed records of the next epoch
     DELETED_RECORD_COUNTED = "deleted-record-counted"  # a lookup by time would have matched a record below the log start offset
     CREDENTIAL_LOST = "credential-lost"  # and one of the same SCRAM mechanism has been deleted
+    SETTING_INHERITED = "setting-inherited"  # a deleted topic of the same name had that value, and its successor has none
+    START_REGRESSED = "start-regressed"  # the log start offset is below one that DeleteRecords has acknowledged
     DIVERGED_BELOW_START = "diverged-below-start"  # the replica had uncommitted records up to its successor's log start offset
     RECORD_REPLACED = "record-replaced"  # clients have seen two records at the offset
     MARKER_REPEATED = "marker-repeated"  # with transaction version 1, and it has ended every affected record

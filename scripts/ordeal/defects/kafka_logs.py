@@ -9,7 +9,7 @@ from typing import TypeVar
 
 from ordeal.defects.finding import Finding
 
-RELEVANT = re.compile(rb"transaction markers for|\] Leader |Truncating |producer|Kafka version")
+RELEVANT = re.compile(rb"transaction markers for|\] Leader |Truncating |producer|Kafka version|Created log for|Recovering unflushed")
 VERSION = re.compile(r"Kafka version ?: (\d+(?:\.\d+){2,3})(?:\s|$)")
 SKIPS_MARKER = re.compile(r"leader endpoint for partitions (.*) while trying to send transaction markers for ([^,\s]+)")
 INITIALIZES = re.compile(r"Initialized transactionalId (\S+) with producerId (\d+)")
@@ -17,6 +17,8 @@ SUCCEEDS_ITSELF = re.compile(r"id=(\d+)\] Leader (\S+) .* epoch (\d+) from offse
 TRUNCATES = re.compile(r"Truncating (\S+) to offset (\d+) below high watermark (\d+)")
 LOADS_SNAPSHOT = re.compile(r"partition=(\S+)\] Loading producer state from snapshot file .*?(\d{20})\.snapshot")
 REJECTS = re.compile(r"for producer (\d+) at offset \d+ in partition (\S+): (\d+) \(incoming seq\. number\), (\d+) \(current end")
+CREATES_LOG = re.compile(r"Created log for partition (\S+)")
+RECOVERS_LOG = re.compile(r"partition=([\w.-]+),.* Recovering unflushed segment")
 OF_PARTITION = re.compile(r"partition=([\w.-]+-\d+)\b|/([\w.-]+-\d+)/\d+\.snapshot")
 TIME = re.compile(r"\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d[.,]\d+(Z|[+-]\d\d:?\d\d)?")
 PARTITION = re.compile(r"[\w.-]+-\d+")
@@ -48,6 +50,16 @@ class CommittedTruncation(Event):
 @dataclass
 class DeletedSnapshot(Event):
     """The broker has deleted a producer snapshot right after it had fetched it from tiered storage."""
+
+
+@dataclass
+class CreatedLog(Event):
+    pass
+
+
+@dataclass
+class RecoveredLog(Event):
+    """The broker has loaded it after an unclean shutdown."""
 
 
 @dataclass
@@ -103,6 +115,10 @@ class KafkaLogs:
             yield SkippedEpoch(node, position, _partition(match[2]), range(int(match[5]), int(match[4])))
         elif match := TRUNCATES.search(line):
             yield CommittedTruncation(node, position, _partition(match[1]), range(int(match[2]), int(match[3])))
+        elif match := CREATES_LOG.search(line):
+            yield CreatedLog(node, position, _partition(match[1]))
+        elif match := RECOVERS_LOG.search(line):
+            yield RecoveredLog(node, position, _partition(match[1]))
         elif "producer" in line:
             yield from self._parse_producer_state(node, position, line)
 

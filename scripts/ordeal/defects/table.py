@@ -4,7 +4,16 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 
 from ordeal.defects.finding import Circumstance, Finding
-from ordeal.defects.kafka_logs import CommittedTruncation, DeletedSnapshot, KafkaLogs, RejectedRetry, SkippedEpoch, SkippedMarker
+from ordeal.defects.kafka_logs import (
+    CommittedTruncation,
+    CreatedLog,
+    DeletedSnapshot,
+    KafkaLogs,
+    RecoveredLog,
+    RejectedRetry,
+    SkippedEpoch,
+    SkippedMarker,
+)
 
 NEWEST = "4.4.0"  # nothing is on record for a later release
 OLDEST = "0.11.0.0"
@@ -91,6 +100,14 @@ def _was_forgotten_by_snapshot(finding: Finding, logs: KafkaLogs) -> bool:
             retry.records -= 1
             return True
     return False
+
+
+def _have_all_replicas_crashed(finding: Finding, logs: KafkaLogs) -> bool:
+    """A probe's violation names no partition. The log probe has one, whose topic is the prefix of its names."""
+    partition = next(iter(finding.offsets), f"{finding.prefix.removesuffix('-')}/0")
+    replicas = {one.node for one in logs.before(finding, CreatedLog) if one.partition == partition}
+    recovered = {one.node for one in logs.before(finding, RecoveredLog) if one.partition == partition}
+    return finding.circumstance == Circumstance.START_REGRESSED and bool(replicas) and replicas <= recovered
 
 
 # If several explain a violation, the first one counts. So those come first that a broker's log proves.
@@ -183,6 +200,22 @@ _DEFECTS = (
         ("changed-response",),
         _observed(Circumstance.CREDENTIAL_LOST),
         "an acknowledged credential is not listed, and the trial has deleted one of the same mechanism",
+    ),
+    Defect(
+        "inherited-settings",
+        "after a restart, a recreated topic can have the settings of the deleted one",
+        "3.3.0", "", (),
+        ("wrong-metadata",),
+        _observed(Circumstance.SETTING_INHERITED),
+        "a topic without a setting is described with the value that a deleted topic of the same name had",
+    ),
+    Defect(
+        "lost-deletion",
+        "the log start offset is persisted once per minute, so deleted records return if all replicas crash before that",
+        OLDEST, "", (),
+        ("wrong-log-content", "wrong-lookup"),
+        _have_all_replicas_crashed,
+        "a lookup returns an earlier log start offset, and every replica has logged that it recovered the partition after a crash",
     ),
     Defect(
         "repeated-marker",

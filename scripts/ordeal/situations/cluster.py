@@ -86,7 +86,7 @@ class Cluster:
         self._deleted_ids: set[str] = set()
         self._controller = self.nodes[0]
         self._lock = threading.Lock()
-        self._unusable: dict[str, str] = {}  # why, by the name of an advertised API
+        self.unusable: dict[str, str] = {}  # why, by the name of an advertised API
         self._apis = offered_apis(lambda: dial(brokers[self.nodes[0]], TIMEOUT_S), f"broker n{self.nodes[0]}")
         self.newest_versions = {name: self._apis[api.key].last for name, api in schema.apis().items() if api.key in self._apis}
         self.uses_zookeeper = LEADER_AND_ISR in self._apis
@@ -136,7 +136,7 @@ class Cluster:
 
     def version(self, name: str) -> int:
         """Returns the version that requests use by default, or -1."""
-        return -1 if name in self._unusable else self.advertised_version(name)
+        return -1 if name in self.unusable else self.advertised_version(name)
 
     def advertised_version(self, name: str) -> int:
         api = schema.find(name)
@@ -148,7 +148,7 @@ class Cluster:
 
     def need(self, name: str, version: int = 0) -> None:
         if self.version(name) < version:
-            lack = self._unusable.get(name) or f"do not support {name}{f' version {version}' if version else ''}"
+            lack = self.unusable.get(name) or f"do not support {name}{f' version {version}' if version else ''}"
             raise Unsupported(f"the brokers {lack}")
 
     def need_brokers(self, count: int) -> None:
@@ -157,7 +157,7 @@ class Cluster:
 
     def stop_using(self, api: str, why: str) -> None:
         """`why` continues the words "the brokers"."""
-        self._unusable[api] = why
+        self.unusable[api] = why
         self.newest_versions.pop(api, None)
 
     def call(self, node: int, name: str, request: codec.Values, version: int | None = None, as_broker: bool = False) -> codec.Values:

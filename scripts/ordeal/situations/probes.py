@@ -94,7 +94,7 @@ def obstacle(cluster: Cluster, situation: str) -> str:
     """Returns why the probe's model may not hold for these brokers, or an empty string."""
     for name, oldest in (OF_ALL | NEEDS[situation] | ({} if cluster.is_foreign else FIRST_KAFKA)).items():
         if {**cluster.features, **cluster.newest_versions}.get(name, -1) < oldest:
-            return f"the brokers do not support version {oldest} of {name}"
+            return f"the brokers {cluster.unusable.get(name) or f'do not support version {oldest} of {name}'}"
     if cluster.uses_zookeeper:
         return "the models do not cover clusters with ZooKeeper"
     if cluster.guest_prefix and not cluster.given_settings and not cluster.is_foreign:

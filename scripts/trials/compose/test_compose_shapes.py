@@ -23,7 +23,7 @@ def run_shape(client, image, kafka, tmp_path):
         (project / ".env").write_text(f"KAFKA_IMAGE={tag}\nORDEAL_IMAGE={image}\n")
         (project / "data").mkdir()
         (project / "data").chmod(0o777)
-        done = ordeal(tmp_path, "run", "--target", "docker", "--compose", str(project / f"{name}.yaml"), "--yes", *options, timeout_s=900)
+        done = ordeal(tmp_path, "run", "--compose", str(project / f"{name}.yaml"), "--yes", "--accept", "known", *options, timeout_s=900)
         # After a kill, Kafka can reject a retried batch that it has. The client then duplicates it (docs/evidence/findings.md).
         rejected = any("OutOfOrderSequenceException" in log.read_text() for log in tmp_path.glob("latest/nodes/*/broker.log"))
         if done.returncode:
@@ -55,7 +55,7 @@ def single_broker(directory, image, advertised, others=None):
 def test_one_broker_without_a_transaction_log_among_thirty_services(kafka, image, tmp_path):
     others = {f"s{number}": {"image": image, "entrypoint": ["sleep", "1d"]} for number in range(30)}
     command = single_broker(tmp_path, kafka, "INTERNAL://kafka-1:19092,EXTERNAL://host.docker.internal:29092", others)
-    done = ordeal(tmp_path, *command, "--yes", "--seed", "3", timeout_s=900)
+    done = ordeal(tmp_path, *command, "--yes", "--seed", "3", "--accept", "known", timeout_s=900)
     assert done.returncode == 0 and "broker at host.docker.internal:29092" in done.stdout, told(done)
     assert any("transaction.state.log.replication.factor is 3" in note for note in verdict(tmp_path)["notes"])
 

@@ -161,3 +161,10 @@ def test_a_project_gets_the_search_and_the_situations_by_default(image, tmp_path
     found = {one["name"]: one["status"] for one in verdict(tmp_path)["situations"]}
     assert {found[name] for name in ("generated-log", "generated-transactions", "retried-batches")} == {"held"}
     assert any(name.startswith("s") for name in healed(tmp_path)), "the search has restarted a broker"
+
+
+@pytest.mark.long
+def test_apache_kafka_passes_the_default_plan_except_for_its_known_defects(kafka, tmp_path):
+    done = ordeal(tmp_path, "run", *compose_file(tmp_path, kafka), "--accept", "known", "--yes", timeout_s=1500)
+    assert done.returncode == 0, told(done)
+    assert "generated-log" in {one["name"] for one in verdict(tmp_path)["situations"] if one["status"] != "not-reached"}

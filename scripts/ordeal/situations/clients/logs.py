@@ -201,6 +201,20 @@ class Log:
                 if node != roles.leader:
                     yield self.read(node=node)
 
+    def await_replicas(self, offset: int) -> None:
+        """Waits until every replica has the record, also one that is out of sync. Another broker's followers need not serve reads."""
+        cluster = self._episode.cluster
+        wanted = [{"Partition": self.at.number, "FetchOffset": offset, "PartitionMaxBytes": 1}]
+        request = {"Topics": [{"Topic": self.at.topic, "Partitions": wanted}]}
+
+        def has_record(node: int) -> bool:
+            if cluster.is_foreign or cluster.version("Fetch") < FOLLOWER_FETCH:
+                return node in cluster.roles(self.at).isr
+            topics = cluster.call(node, "Fetch", request).get("Responses", ())
+            return any(partition["Records"] for topic in topics for partition in topic["Partitions"])
+
+        self._episode.until(lambda: all(map(has_record, cluster.roles(self.at).replicas)), NotReached("a replica did not catch up"))
+
     def expect(self, keys: Sequence[str], missing: str = "lost-write", unexpected: str = "aborted-read", start: int | None = None) -> None:
         """Requires that a consumer reads exactly these records, in this order."""
         self._episode.await_offload(self.at)

@@ -65,6 +65,7 @@ class Producer:
 
 class Transactional(Producer):
     def __init__(self, episode: Episode, name: str = "a", timeout_ms: int = 0):
+        episode.cluster.need("EndTxn")
         self.coordinator = Coordinator(f"{episode.name}.{name}", 1)
         self._timeout_ms = timeout_ms or 120_000 * episode.cluster.time_scale
         super().__init__(episode, self.coordinator, self._timeout_ms)

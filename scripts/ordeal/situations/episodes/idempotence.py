@@ -133,8 +133,9 @@ def retry_after_deletion(episode: Episode) -> None:
     """A batch is retried after all of its producer's records were deleted."""
     episode.cluster.need("InitProducerId", 3)  # before KIP-360, a producer's state went with its records
     (log,), producer = logs(episode), Producer(episode)
-    has_failed = episode.cluster.watch_failures()
     batch, offset = _written(log, producer, 2)[-1]
+    has_failed = episode.cluster.watch_failures()
+    log.await_replicas(offset)  # one that is behind would continue at the new start of the log, without the producer's state
     log.delete_records(log.end)
     again = offset_of(log.produce(batch))
     if has_failed() or episode.rebuilt_replicas:  # a replica that restarts or catches up knows only the remaining records

@@ -211,8 +211,14 @@ class LogClients(Clients):
 
     def look_up_ends(self, chance: random.Random) -> None:
         log = chance.choice(self.logs)
-        for timestamp, isolation in ((EARLIEST, 0), (LATEST, chance.randrange(2))):
-            self.run.list_offset(log.at, timestamp, isolation)
+        try:
+            self.run.list_offset(log.at, EARLIEST)
+        except Difference as difference:
+            if difference.field.endswith("Offset") and isinstance(difference.found, int) and 0 <= difference.found < log.deleted:
+                self.run.focus_on(log.at)
+                difference.circumstance = Circumstance.START_REGRESSED
+            raise
+        self.run.list_offset(log.at, LATEST, chance.randrange(2))
 
     def look_up_epoch(self, chance: random.Random) -> None:
         """The runs have different elections, so each is compared with the epochs of its own records."""

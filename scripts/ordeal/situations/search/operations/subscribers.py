@@ -1,5 +1,6 @@
 """The members of groups whose coordinator computes the assignment. As clients do, they send a field only when it has changed."""
 
+import copy
 import time
 from typing import ClassVar
 
@@ -38,7 +39,6 @@ class Subscriber:
             self.owned = _tasks(response["Assignment"]["TopicPartitions"], "TopicId")
 
     def leave(self) -> None:
-        self.heartbeat()
         self._group.call(self.API, f"member {self.name} leaves", {"MemberId": self.id, "MemberEpoch": LEAVING}).ok()
 
 
@@ -63,7 +63,7 @@ class StreamsSubscriber(Subscriber):
     def _take(self, response: codec.Values) -> None:
         if response["ActiveTasks"] is not None:
             self.owned, self.standby = (_tasks(response[name], "SubtopologyId") for name in self.TASK_LISTS[:2])
-            self.unsent |= {name: response[name] for name in self.TASK_LISTS}
+            self.unsent |= {name: copy.deepcopy(response[name]) for name in self.TASK_LISTS}
 
 
 class ClassicSubscriber(Subscriber):

@@ -77,8 +77,10 @@ class Subscriptions(TopicClients):
 
     def leave(self, chance: random.Random) -> None:
         if self.members:
+            self.send_heartbeat(member := chance.choice(self.members))
+            self.members.remove(member)
             with self.run.uncompared(is_shown=True):
-                self.members.pop(chance.randrange(len(self.members))).leave()
+                member.leave()
 
     def heartbeat(self, chance: random.Random) -> None:
         if self.members:
@@ -213,6 +215,13 @@ class StreamsSubscriptions(Subscriptions):
         member = self.MEMBER(self.group, name, **fields, **{key: [] for key in StreamsSubscriber.TASK_LISTS})
         member.topics = set(topics)
         return member
+
+    def send_heartbeat(self, member: Subscriber) -> None:
+        """A recreated topic may have fewer partitions, and the report of a task beyond them is an invalid request (KAFKA-19044)."""
+        counts = self.partition_counts()
+        for row in (row for name in StreamsSubscriber.TASK_LISTS for row in member.unsent.get(name) or ()):
+            row["Partitions"] = [number for number in row["Partitions"] if number < counts.get(row["SubtopologyId"], 0)]
+        super().send_heartbeat(member)
 
     def tasks_of(self, member: Subscriber) -> dict[Task, str]:
         """Nothing is assigned while a source topic is missing."""

@@ -2,10 +2,11 @@
 
 import contextlib
 import random
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import ClassVar
 
+from ordeal.defects.finding import Circumstance
 from ordeal.kafka import codec
 from ordeal.kafka.error_codes import Error
 from ordeal.situations import disturbances
@@ -15,7 +16,7 @@ from ordeal.situations.episode import TOPIC
 from ordeal.situations.outcomes import Overdue, Unsupported
 from ordeal.situations.search.operations.logs import LogClients
 from ordeal.situations.search.operations.tracked_log import TrackedLog
-from ordeal.situations.search.run import DELETION_BY_ID, Run, View
+from ordeal.situations.search.run import DELETION_BY_ID, Difference, Run, View
 
 NAMES = ("a", "b")  # they follow the name of the run
 PARTITIONS_MAX = 4
@@ -44,6 +45,7 @@ class TopicClients(LogClients):
     def __init__(self, run: Run, first_timestamp: int):
         super().__init__(run, first_timestamp)
         self.topics: dict[str, Topic] = {}  # those that exist, by NAMES
+        self._deleted_settings: set[tuple[str, str | None]] = set()  # with the full names of their topics
         self._create(NAMES[0], self.style)
 
     @classmethod
@@ -115,7 +117,9 @@ class TopicClients(LogClients):
 
     def delete(self, name: str, chance: random.Random) -> None:
         by_id = chance.random() < 0.5 and self.run.cluster.offers("DeleteTopics", DELETION_BY_ID)
-        self.run.delete_topic(self.topics.pop(name).name, by_id)
+        topic = self.topics.pop(name)
+        self._deleted_settings.add((topic.name, topic.setting))
+        self.run.delete_topic(topic.name, by_id)
         self._note_change()
 
     def configure(self, chance: random.Random) -> None:
@@ -201,7 +205,16 @@ class TopicClients(LogClients):
         def view() -> View:
             return next((one for one in map(according_to, self.run.cluster.present()) if one != predicted), predicted)
 
-        self.run.compare("DescribeTopicPartitions", f"each broker describes {topic}", view, predicted=predicted)
+        try:
+            self.run.compare("DescribeTopicPartitions", f"each broker describes {topic}", view, predicted=predicted)
+        except Difference as difference:
+            if is_inherited(difference, {value for name, value in self._deleted_settings if name == topic}):
+                difference.circumstance = Circumstance.SETTING_INHERITED
+            raise
+
+
+def is_inherited(difference: Difference, of_deleted_topics: Collection[str | None]) -> bool:
+    return (difference.field, difference.expected) == (HARMLESS, None) and difference.found in of_deleted_topics
 
 
 def _description(replicas: list[int], partitions: int, setting: str | None) -> View:
