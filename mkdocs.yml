@@ -54,6 +54,7 @@ nav:
       - guides/ci.md
       - guides/test-broker.md
       - guides/test-faults.md
+      - guides/junit.md
   - Reference:
       - reference/commands.md
       - reference/faults.md
@@ -108,6 +109,7 @@ nav:
       - internals/broker-design.md
       - internals/checker.md
       - internals/nemesis.md
+      - internals/test-broker.md
       - internals/formats.md
       - internals/contributing.md
       - internals/testing.md

@@ -41,6 +41,7 @@ set(ORDEAL_SOURCES_light
   "checker/properties/witness"
   "checker/verdict/(aggregates|availability|check|generate|judge)"
   "faults/real/links/(frame|impairer|link_engine)"
+  "faults/requests/values"
   "simulator/faults/fault_stage"
   "simulator/trial/(derived_state|liveness|sim_cluster|sim_cluster_sight|sim_trial|sim_trial_(end|watch))"
   "workloads/adapter/(clients|process)"

@@ -1,7 +1,8 @@
-# ordeal_library(NAME DEPS... [ROOMS folder...])
+# ordeal_library(NAME DEPS... [ROOMS folder...] [WITHOUT file...])
 #                                   every .cpp of the folder but tests, mains, fuzzers and benches;
 #                                   plus NAME_test from *_test.cpp.
 #                                   ROOMS: folders in it whose files belong to the same library.
+#                                   WITHOUT: files of those folders that belong to another library.
 # ordeal_test(NAME DEPS... SOURCES file...)  a doctest program; ctest knows its cases one by one, and tests.txt of the
 #                                   build folder says which file's cases it has
 # ordeal_program(NAME SOURCE DEPS...)
@@ -37,13 +38,16 @@ function(ordeal_test name)
 endfunction()
 
 function(ordeal_library name)
-  cmake_parse_arguments(PARSE_ARGV 1 own "" "" "ROOMS")
+  cmake_parse_arguments(PARSE_ARGV 1 own "" "" "ROOMS;WITHOUT")
   set(patterns ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp)
   foreach(room IN LISTS own_ROOMS)
     list(APPEND patterns ${CMAKE_CURRENT_SOURCE_DIR}/${room}/*.cpp)
   endforeach()
   file(GLOB sources CONFIGURE_DEPENDS ${patterns})
   list(FILTER sources EXCLUDE REGEX "(_test|_fuzz|_bench|main)\\.cpp$")
+  if(own_WITHOUT)
+    list(REMOVE_ITEM sources ${own_WITHOUT})
+  endif()
   if(NOT sources)  # headers only (so far): a target must still exist to be linked
     file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/${name}_empty.cpp "")
     set(sources ${CMAKE_CURRENT_BINARY_DIR}/${name}_empty.cpp)

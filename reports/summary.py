@@ -26,6 +26,8 @@ def summary(run: Run) -> str:
         out += [f"See report.html for {len(shown) - STORIES} more.", ""]
     for step in run.verdict.get("next", []):
         out += [" ".join([markdown(step["text"]), *[markdown_code(step["command"])] * bool(step["command"])]), ""]
+        if "code" in step:
+            out += [*(f"    {line}" for line in step["code"].splitlines()), ""]
     out += [markdown(" · ".join(configuration(run))), "", *_coverage(run), "", *_table(run), ""]
     for why, names in not_checked(run.properties).items():
         out += [markdown(f"Not checked: {', '.join(names)} ({why})."), ""]

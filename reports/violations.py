@@ -114,7 +114,9 @@ def _describe(run: Run, fault: Row) -> str:
 
 
 def next_steps(run: Run, violation: Row) -> list[NextStep]:
-    steps = [NextStep(one["text"], one["command"]) for one in run.verdict.get("next", [])] if violation is leading(run) else []
+    steps = (
+        [NextStep(one["text"], one.get("code", one["command"])) for one in run.verdict.get("next", [])] if violation is leading(run) else []
+    )
     if advice := APPLICATION_ADVICE.get(violation.get("property", "")):
         steps.append(NextStep(advice))
     if any(row.get("name") == "settings" and row.get("status") == "violated" for row in run.properties):

@@ -235,6 +235,10 @@ constexpr auto make_broker_keys() {
             "The finalized level of Kafka's transaction.version feature; it must be equal on all brokers. With 2, each "
             "transaction has its own producer epoch (KIP-890). With 1, all clients use the older protocol.",
             2),
+      text("ordeal.kafka.release", "4.4",
+           "Offer clients only the API versions and features of this release of Apache Kafka. Its bugs, defaults and "
+           "other behavior are not imitated.",
+           "2.8|3.0|3.1|3.2|3.3|3.4|3.5|3.6|3.7|3.8|3.9|4.0|4.1|4.2|4.3|4.4"),
       int32("ordeal.transaction.first.epoch", "0", 0,
             "For tests: the initial producer epoch of a new transactional id. The maximum is 32766.", 32766),
       int64("ordeal.metadata.log.max.entries", "4096", 8,

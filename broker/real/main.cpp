@@ -11,9 +11,7 @@
 
 #include <boost/asio/signal_set.hpp>
 #include <cstdio>
-#include <fstream>
 #include <optional>
-#include <sstream>
 
 #include "broker/base/command_line.h"
 #include "broker/base/config.h"
@@ -23,11 +21,13 @@
 #include "broker/real/block_cache.h"
 #include "broker/real/broker_state.h"
 #include "broker/real/certificates.h"
+#include "broker/real/config_file.h"
 #include "broker/real/real_env.h"
 #include "broker/real/real_trace.h"
 #include "broker/real/state_file.h"
 #include "broker/server/broker.h"
 #include "broker/server/listener_security.h"
+#include "testbroker/supervisor.h"
 
 using namespace ordeal;
 
@@ -54,6 +54,7 @@ void print_usage(std::FILE* to) {
              "  --connect-from IP connect to the other nodes from this local address\n"
              "  --unknown-keys KEY...   print the keys that name no setting, and exit\n"
              "  --make-certificates DIR HOST...   write a test CA's certificate, a broker's and a client's, and exit\n"
+             "  --cluster         supervise a test broker, whose options are a line of JSON on standard input\n"
              "  --version\n"
              "example: ordeal-broker --config server.properties --set log.retention.hours=1\n");
 }
@@ -72,18 +73,8 @@ std::optional<Arguments> parse_arguments(int argc, char** argv) {
   return arguments;
 }
 
-Result<std::string> read_text(const std::string& path) {
-  std::ifstream file(path);
-  if (!file) return fail(Errc::not_found, path + ": cannot be read");
-  std::ostringstream text;
-  text << file.rdbuf();
-  return text.str();
-}
-
 Result<BrokerConfig> read_config(const Arguments& arguments) {
-  const Result<std::string> text = read_text(arguments.config);
-  if (!text) return fail(text.error());
-  Result<BrokerConfig> config = parse_broker_config(*text, arguments.config, arguments.sets, read_text);
+  Result<BrokerConfig> config = real::read_config_file(arguments.config, arguments.sets);
   if (config) {
     NullTrace trace;
     real::RealEnv checking(trace, 0);
@@ -255,6 +246,7 @@ int main(int argc, char** argv) {
     fmt::print("ordeal-broker {}{}\n", ORDEAL_VERSION, ORDEAL_MUTATIONS ? " (with mutations)" : "");
     return 0;
   }
+  if (first == "--cluster") return testbroker::supervise();
   if (first == "--unknown-keys") {
     for (const char* key : std::span(argv + 2, argv + argc)) {
       if (config_text::ruling_key(key) == nullptr) fmt::print("{}\n", key);

@@ -79,19 +79,24 @@ constexpr Route kCoordinatorRoutes[] = {
 
 }  // namespace
 
-Result<wire::GatheredFrame> negotiate_versions(const Services& services, const wire::RequestHeader& header, const Slice& body) {
+Result<wire::GatheredFrame> negotiate_versions(const Services& services, const std::string& listener,
+                                               const wire::RequestHeader& header, const Slice& body) {
   const std::int16_t version = header.api_version;
-  if (!wire::api_of(wire::ApiKey::api_versions).supported.has(version))
-    return wire::gather_response(header.correlation_id, 0, api_versions_unsupported());
+  const KafkaRelease* const release = release_of(services.config, listener);
+  const wire::ApiVersionRange& api = wire::api_of(wire::ApiKey::api_versions);
+  if (!offered(release, api.key, api.supported).has(version))
+    return wire::gather_response(header.correlation_id, 0, api_versions_unsupported(release));
   const Result<wire::ApiVersionsRequest> request = wire::decode<wire::ApiVersionsRequest>(body, version);
   if (!request) return fail(request.error());
-  return wire::gather_response(header.correlation_id, version, api_versions(services, {.version = version}, *request));
+  return wire::gather_response(header.correlation_id, version, api_versions(services, {.version = version, .listener = listener}, *request));
 }
 
 env::Task<Reply> dispatch(Services& services, Request request) {
   ORDEAL_CHECK(request.api != nullptr);
-  if (!request.api->supported.has(request.header.api_version)) {
-    if (request.api->key == wire::ApiKey::api_versions) return ready(negotiate_versions(services, request.header, request.body));
+  const KafkaRelease* const release = release_of(services.config, request.call.listener);
+  if (!offered(release, request.api->key, request.api->supported).has(request.header.api_version)) {
+    if (request.api->key == wire::ApiKey::api_versions)
+      return ready(negotiate_versions(services, request.call.listener, request.header, request.body));
     return ready(fail(Errc::unsupported, fmt::format("{} version {}", request.api->name, request.header.api_version)));
   }
   for (const Route& to : kRoutes)

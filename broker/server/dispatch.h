@@ -27,6 +27,7 @@ using Reply = Result<std::optional<wire::GatheredFrame>>;
 // Takes effect on partitions before it first suspends, so that requests started in order append in order.
 env::Task<Reply> dispatch(Services& services, Request request);
 // ApiVersions, which needs no login.
-Result<wire::GatheredFrame> negotiate_versions(const Services& services, const wire::RequestHeader& header, const Slice& body);
+Result<wire::GatheredFrame> negotiate_versions(const Services& services, const std::string& listener,
+                                               const wire::RequestHeader& header, const Slice& body);
 
 }  // namespace ordeal::server

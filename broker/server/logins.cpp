@@ -47,8 +47,8 @@ security::LoginContext login_context(Services& services, const std::string& list
   context.stored_credential = [&services](security::ScramHash hash, const std::string& user) {
     return stored_credential(*services.metadata.image(), hash, user);
   };
-  context.api_versions = [&services](const wire::DecodedHeader& request) -> Result<Bytes> {
-    Result<wire::GatheredFrame> frame = negotiate_versions(services, request.header, request.body);
+  context.api_versions = [&services, listener](const wire::DecodedHeader& request) -> Result<Bytes> {
+    Result<wire::GatheredFrame> frame = negotiate_versions(services, listener, request.header, request.body);
     if (!frame) return fail(frame.error());
     ORDEAL_CHECK(frame->pieces.empty());
     return std::move(frame->own);

@@ -1,5 +1,6 @@
 #include "faults/real/companion.h"
 
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 
@@ -41,6 +42,20 @@ struct Envelope {
   msghdr header{};
 };
 
+Status send_in_file(int channel, const std::string& text) {
+  const Fd file(::memfd_create("packet", MFD_CLOEXEC));
+  if (!file || ::write(file.get(), text.data(), text.size()) != std::ssize(text))
+    return fail_errno("storing a message");
+  return send_packet(channel, {{"in_file", text.size()}}, {file.get()});
+}
+
+Result<Packet> read_from_file(const Packet& notice) {
+  std::string text(notice.body["in_file"].get<std::size_t>(), '\0');
+  if (::pread(notice.descriptors.at(0).get(), text.data(), text.size(), 0) != std::ssize(text))
+    return fail_errno("reading a message");
+  return Packet{parse_json(text), {}};
+}
+
 }  // namespace
 
 Result<std::pair<Fd, Fd>> socket_pair(int type) {
@@ -52,6 +67,7 @@ Result<std::pair<Fd, Fd>> socket_pair(int type) {
 Status send_packet(int channel, const nlohmann::json& body, const std::vector<int>& descriptors) {
   ORDEAL_CHECK(descriptors.size() <= Packet::kDescriptorsMax, "{} descriptors do not fit", descriptors.size());
   Envelope envelope(body.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
+  if (envelope.text.size() > kMessageMax && descriptors.empty()) return send_in_file(channel, envelope.text);
   const std::size_t size = descriptors.size() * sizeof(int);
   cmsghdr* const rights = CMSG_FIRSTHDR(&envelope.header);
   rights->cmsg_len = CMSG_LEN(size);
@@ -79,6 +95,7 @@ Result<Packet> receive_packet(int channel) {
     return fail(Errc::io, "a message has lost its descriptors; the limit of open files may be too low");
   envelope.text.resize(static_cast<std::size_t>(got));
   packet.body = parse_json(envelope.text);
+  if (packet.body.contains("in_file")) return read_from_file(packet);
   return packet;
 }
 

@@ -20,6 +20,7 @@ struct Packet {
 
 Result<std::pair<Fd, Fd>> socket_pair(int type);
 // `channel` is a socket of SOCK_SEQPACKET. The receiver gets its own copies of the descriptors.
+// A body that is too long for a packet is passed as a file, in a packet whose `in_file` is its size.
 Status send_packet(int channel, const nlohmann::json& body, const std::vector<int>& descriptors = {});
 // Fails with Errc::closed if the other end has been closed, or has sent nothing within the socket's timeout.
 Result<Packet> receive_packet(int channel);

@@ -6,13 +6,15 @@
 #include <cstdio>
 
 #include "broker/base/command_line.h"
+#include "broker/base/json.h"
 #include "faults/plan/draw.h"
 #include "faults/plan/encoding.h"
 #include "faults/plan/plan_file.h"
 #include "faults/real/doctor.h"
-#include "faults/real/messages/standalone.h"
 #include "faults/real/nemesis.h"
 #include "faults/real/netns.h"
+#include "faults/requests/possible_errors.h"
+#include "faults/requests/rule.h"
 #include "faults/scenario/refusals.h"
 
 namespace {
@@ -38,7 +40,8 @@ ordeal-nemesis --read-plan FILE     validate a plan and print it as JSON; "-" re
                --origin NAME        use this file name in error messages
 ordeal-nemesis --read-scenario FILE  print a scenario as JSON, with the parts that real processes do not support
 ordeal-nemesis --draw PLAN --seed 7 --time 60s    generate the steps of a plan and print them as JSON
-ordeal-nemesis --proxy JSON         run only the message proxy, for the test broker
+ordeal-nemesis --injectable-errors  print the errors with which each API can fail, as JSON
+ordeal-nemesis --check-rules JSON   validate a list of faults of requests, and print the result of each as JSON
 )";
 
 int usage(const std::string& message) {
@@ -191,8 +194,8 @@ int control(bool on_loopback) {
 int main(int argc, char** argv) {
   if (argc == 1) return control(false);
   bool help = false, examine = false, json = false, verbs = false, faults = false, plans = false, watched = false;
-  bool unsupported = false, loopback = false;
-  std::string show, check, read, origin, scenario, draw, time, proxy;
+  bool unsupported = false, loopback = false, errors = false;
+  std::string show, check, read, origin, scenario, draw, time, rules;
   std::optional<std::uint64_t> seed;
   const auto words = cli::parse(argc, argv, {
       cli::flag("-h,--help", help),
@@ -210,7 +213,8 @@ int main(int argc, char** argv) {
       cli::text("--origin", origin),
       cli::text("--read-scenario", scenario),
       cli::text("--draw", draw),
-      cli::text("--proxy", proxy),
+      cli::flag("--injectable-errors", errors),
+      cli::text("--check-rules", rules),
       cli::text("--time", time),
       {"--seed", [&](const std::string& value) { return cli::number("--seed", seed.emplace()).take(value); }},
   });
@@ -218,7 +222,8 @@ int main(int argc, char** argv) {
   if (!words) return usage(words.error().text);
   if (loopback && check.empty()) return control(true);
   if (examine) return doctor(json);
-  if (!proxy.empty()) return refuse(nemesis::run_standalone_proxy(proxy));
+  if (errors) return print_json(requests::error_catalog()), 0;
+  if (!rules.empty()) return print_json(requests::check_rules(try_json(rules))), 0;
   if (faults) return list_faults();
   if (unsupported) return list_unsupported();
   if (!check.empty()) {

@@ -12,9 +12,9 @@ from typing import Any, Literal
 from ordeal import paths, runs
 from ordeal.errors import HARNESS, USAGE, VERDICT_CODES
 from ordeal.errors import OrdealError as OrdealError
-from ordeal.interception.faults import Fault as Fault
-from ordeal.interception.faults import FaultNotFired as FaultNotFired
 from ordeal.throwaway.broker import Broker as Broker
+from ordeal.throwaway.broker import Fault as Fault
+from ordeal.throwaway.supervisor import FaultNotFired as FaultNotFired
 
 Outcome = Literal["pass", "fail", "unknown"]
 Place = str | os.PathLike[str]

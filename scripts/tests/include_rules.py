@@ -30,7 +30,9 @@ ALLOWED = {
     "broker/simulated": MOVER_BASE | {"broker/kv", "broker/meta"},  # it puts the controller's messages into words
     "faults/plan": {"broker/base"},
     "faults/scenario": {"broker/base", "broker/mutation", "faults/plan"},
-    "faults/real": {"broker/base", "faults/plan", "faults/scenario", "broker/wire"},
+    "faults/real": {"broker/base", "faults/plan", "faults/requests", "faults/scenario", "broker/wire"},
+    "faults/requests": {"broker/base", "broker/wire"},
+    "testbroker": {"broker/base", "broker/coord", "broker/env", "broker/real", "broker/server", "broker/wire", "faults/real", "faults/requests"},
     "simulator": {"broker/balance", "broker/base", "broker/env", "broker/wire", "broker/channel", "broker/log", "broker/kv", "broker/meta", "broker/replica",
                    "broker/coord", "broker/security", "broker/server", "broker/mutation", "workloads/client", "workloads/history",
                    *COMMON, "workloads/log", "workloads/probes", "workloads/program", "workloads/script", "faults/plan", "faults/scenario", "broker/simulated", "checker"},
@@ -57,6 +59,7 @@ ALLOWED = {
 # Single files that may go further than their folder, and why.
 EXCEPTIONS = {
     ("broker/real/main.cpp", "broker/server"): "the program puts the broker on the real Env",
+    ("broker/real/main.cpp", "testbroker"): "the same program supervises a test broker",
     ("broker/real/broker_state.h", "broker/server"): "a part of that program",
     ("workloads/load/main.cpp", "broker/real"): "as workloads/program",
 }

@@ -10,9 +10,9 @@ from ordeal.app.declared.declaration import App
 from ordeal.app.recorded import stages
 from ordeal.app.recorded.evidence import LastActivity, StepRun
 from ordeal.app.running import step_runner
+from ordeal.app.running.wire import rules_of
 from ordeal.commands import run
 from ordeal.errors import OrdealError
-from ordeal.interception import possible_errors
 from ordeal.trial import options
 
 
@@ -23,8 +23,7 @@ def test_each_step_has_a_name_that_selects_it_and_an_error_that_a_broker_can_ret
     steps.check_patterns(app)
     for step in listed:
         assert [name for name in app.steps if steps.matches(name, step.name)] == [step.name]
-        assert not step.error or possible_errors.checked(step.api, step.error, applied=False)
-        assert not possible_errors.warning(step.api, step.error)
+        assert not step.error or list(rules_of({"api": step.api, "outcome": step.error}, ()).values()) == [""]
 
 
 @pytest.mark.parametrize(

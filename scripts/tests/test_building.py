@@ -19,7 +19,7 @@ from ordeal.package.debian import HOST
 from ordeal.terminal import Terminal
 from ordeal.toolchain import build, edited_files
 
-SOURCES = ("CMakeLists.txt", "CMakePresets.json", "cmake", "broker", "checker", "faults", "simulator", "workloads")
+SOURCES = ("CMakeLists.txt", "CMakePresets.json", "cmake", "broker", "checker", "faults", "simulator", "testbroker", "workloads")
 VERSION_FILE = "scripts/ordeal/__init__.py"
 ALWAYS_APART = "command_line.cpp"
 

@@ -149,8 +149,7 @@ def test_shrink_keeps_a_scenario_of_the_user(tmp_path):
 
 
 @pytest.mark.parametrize("name", ["node-1.log", "node-1.properties"])
-def test_the_throwaway_broker_keeps_files_of_the_user(tmp_path, monkeypatch, name):
-    monkeypatch.setenv("ORDEAL_BIN", str(ROOT / "scripts" / "tests" / "fakes"))
+def test_the_throwaway_broker_keeps_files_of_the_user(tmp_path, name):
     mine = plant(tmp_path / name)
     with pytest.raises(OrdealError, match="would be overwritten"), Broker(data=tmp_path):
         pass

@@ -72,7 +72,7 @@ def test_the_workflow_is_valid_and_uploads_what_a_run_writes():
 def test_every_folder_of_code_stands_on_the_map():
     """The map nests folders by indentation; a name under its parent counts."""
     text = (DOCS / "internals" / "architecture.md").read_text()
-    for top in ("broker", "faults", "simulator", "workloads"):
+    for top in ("broker", "faults", "simulator", "testbroker", "workloads"):
         for folder in sorted(p for p in (ROOT / top).iterdir() if list(p.glob("*.h")) and not (p / "trial.toml").exists()):
             assert f"{folder.name}/" in text or f"{top}/{folder.name}" in text, f"{top}/{folder.name} is not on the map"
 

@@ -13,7 +13,7 @@ from tree import ROOT
 
 INCLUDE = re.compile(r'^\s*#\s*include\s+"([^"]+)"', re.MULTILINE)
 SUFFIXES = (".h", ".cpp", ".hpp", ".cc")
-TOP_FOLDERS = ("broker", "faults", "simulator", "workloads", "checker")
+TOP_FOLDERS = ("broker", "faults", "simulator", "testbroker", "workloads", "checker")
 GENERATED = re.compile(r"\.pb\.h$")
 
 

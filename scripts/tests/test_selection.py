@@ -57,7 +57,9 @@ def test_only_what_the_tests_need_is_built():
 
 def test_every_cpp_file_has_tests():
     files = [
-        str(p.relative_to(ROOT)) for top in ("broker", "checker", "faults", "simulator", "workloads") for p in (ROOT / top).rglob("*.cpp")
+        str(p.relative_to(ROOT))
+        for top in ("broker", "checker", "faults", "simulator", "testbroker", "workloads")
+        for p in (ROOT / top).rglob("*.cpp")
     ]
     assert not selection.choose(files, "".join(f"program {name}\n" for name in files if name.endswith("_test.cpp"))).alone
 

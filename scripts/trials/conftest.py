@@ -20,7 +20,12 @@ def built(monkeypatch):
 
 
 @pytest.fixture(scope="session")
-def wheel(tmp_path_factory):
+def packages(tmp_path_factory):
     from ordeal import api
 
-    return Path(api.command("package", out=tmp_path_factory.mktemp("dist"))[0]["wheel"])
+    return api.command("package", out=tmp_path_factory.mktemp("dist"))[0]
+
+
+@pytest.fixture(scope="session")
+def wheel(packages):
+    return Path(packages["wheel"])

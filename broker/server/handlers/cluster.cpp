@@ -13,8 +13,9 @@ using wire::ErrorCode;
 
 namespace {
 
-wire::ApiVersionsResponse::ApiVersion advertised(const wire::ApiVersionRange& api) {
-  return {static_cast<std::int16_t>(api.key), api.advertised.from, api.advertised.to};
+wire::ApiVersionsResponse::ApiVersion advertised(const KafkaRelease* release, const wire::ApiVersionRange& api) {
+  const wire::Versions versions = offered(release, api.key, api.advertised);
+  return {static_cast<std::int16_t>(api.key), versions.from, versions.to};
 }
 
 // KIP-511: letters and digits, with dots and dashes between them.
@@ -39,17 +40,18 @@ wire::ApiVersionsResponse api_versions(const Services& services, const Call& cal
     response.error_code = ErrorCode::rebootstrap_required;
     return response;
   }
+  const KafkaRelease* const release = release_of(services.config, call.listener);
   for (const wire::ApiVersionRange& api : wire::all_apis()) {
-    if (api.advertised.to >= api.advertised.from) response.api_keys.push_back(advertised(api));
+    if (const auto row = advertised(release, api); row.max_version >= row.min_version) response.api_keys.push_back(row);
   }
-  describe_features(services.config, call.version, response);
+  describe_features(services.config, call, response);
   return response;
 }
 
-wire::ApiVersionsResponse api_versions_unsupported() {
+wire::ApiVersionsResponse api_versions_unsupported(const KafkaRelease* release) {
   wire::ApiVersionsResponse response;
   response.error_code = ErrorCode::unsupported_version;
-  response.api_keys.push_back(advertised(wire::api_of(wire::ApiKey::api_versions)));
+  response.api_keys.push_back(advertised(release, wire::api_of(wire::ApiKey::api_versions)));
   return response;
 }
 

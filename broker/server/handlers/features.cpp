@@ -17,37 +17,31 @@ using wire::FeatureUpgrade;
 
 namespace {
 
-struct Feature {
-  std::string_view name;
-  std::int16_t min;
-  std::int16_t max;
-  std::int16_t level;
-};
-
 // The features of Kafka 4.4 that this broker supports. Kafka finalizes their levels in records; here they are fixed at
 // start-up, so that a trial begins at the level of transaction.version (KIP-890) that it tests.
-std::array<Feature, 6> features_of(const BrokerConfig& config) {
+std::vector<Feature> features_of(const BrokerConfig& config, const Call& call) {
   const auto transactions =
       static_cast<std::int16_t>(config_text::number_in_force(config.given, "ordeal.transaction.version"));
-  return {{{"transaction.version", 0, 2, transactions},
-           {"eligible.leader.replicas.version", 0, 1, 1},
-           {"group.version", 0, 1, 1},
-           {"kraft.version", 0, 1, 1},
-           {"metadata.version", 7, 32, 32},
-           {"share.version", 0, 2, 2}}};
+  const Feature own[] = {{"transaction.version", 0, 2, transactions},
+                         {"eligible.leader.replicas.version", 0, 1, 1},
+                         {"group.version", 0, 1, 1},
+                         {"kraft.version", 0, 1, 1},
+                         {"metadata.version", 7, 32, 32},
+                         {"share.version", 0, 2, 2}};
+  return offered(release_of(config, call.listener), own);
 }
 
 // Returns the error message, or nullopt if the feature already has that level.
-std::optional<std::string> wrong_update(const BrokerConfig& config, const FeatureUpdate& update, std::int16_t version) {
+std::optional<std::string> wrong_update(const BrokerConfig& config, const FeatureUpdate& update, const Call& call) {
   const int level = update.max_version_level;
   if (level < 0) return fmt::format("{}={}: a level is 0 at least", update.feature, level);
-  const auto features = features_of(config);
-  const auto* feature = std::ranges::find(features, update.feature, &Feature::name);
+  const auto features = features_of(config, call);
+  const auto feature = std::ranges::find(features, update.feature, &Feature::name);
   if (feature == features.end()) return fmt::format("there is no feature {} here", update.feature);
   if (level < feature->min || level > feature->max)
     return fmt::format("{}={}: levels {} to {} are supported", update.feature, level, feature->min, feature->max);
   auto type = static_cast<FeatureUpgrade>(update.upgrade_type);
-  if (version == 0) type = update.allow_downgrade ? FeatureUpgrade::safe_downgrade : FeatureUpgrade::upgrade;
+  if (call.version == 0) type = update.allow_downgrade ? FeatureUpgrade::safe_downgrade : FeatureUpgrade::upgrade;
   if (type < FeatureUpgrade::upgrade || type > FeatureUpgrade::unsafe_downgrade)
     return fmt::format("{}: upgrade type {} is unknown", update.feature, int{update.upgrade_type});
   const int now = feature->level;
@@ -60,11 +54,12 @@ std::optional<std::string> wrong_update(const BrokerConfig& config, const Featur
 
 }  // namespace
 
-void describe_features(const BrokerConfig& config, std::int16_t version, wire::ApiVersionsResponse& response) {
-  for (const Feature& feature : features_of(config)) {
-    const bool readable = feature.min > 0 || version >= 4;  // older clients fail on a range from 0 (KAFKA-17011)
+void describe_features(const BrokerConfig& config, const Call& call, wire::ApiVersionsResponse& response) {
+  for (const Feature& feature : features_of(config, call)) {
+    const bool readable = feature.min > 0 || call.version >= 4;  // older clients fail on a range from 0 (KAFKA-17011)
     if (readable) response.supported_features.push_back({std::string(feature.name), feature.min, feature.max});
-    response.finalized_features.push_back({std::string(feature.name), feature.level, feature.level});
+    if (feature.level > 0)
+      response.finalized_features.push_back({std::string(feature.name), feature.level, feature.level});
   }
   response.finalized_features_epoch = 1;  // never changes
 }
@@ -74,7 +69,7 @@ wire::UpdateFeaturesResponse update_features(const Services& services, const Cal
   wire::UpdateFeaturesResponse response;
   std::set<std::string> updated;
   for (const FeatureUpdate& update : request.feature_updates) {
-    if (auto wrong = wrong_update(services.config, update, call.version)) {
+    if (auto wrong = wrong_update(services.config, update, call)) {
       response.error_code = ErrorCode::invalid_update_version;
       response.error_message = std::move(*wrong);
       response.results.clear();

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "broker/server/call.h"
+#include "broker/server/offered_apis.h"
 #include "broker/server/services.h"
 #include "broker/wire/messages/alter_configs.h"
 #include "broker/wire/messages/api_versions.h"
@@ -38,7 +39,7 @@ inline constexpr std::int32_t kTopicOperations =
 wire::ApiVersionsResponse api_versions(const Services& services, const Call& call,
                                        const wire::ApiVersionsRequest& request);
 // The body is to be encoded at version 0, whatever was asked for.
-wire::ApiVersionsResponse api_versions_unsupported();
+wire::ApiVersionsResponse api_versions_unsupported(const KafkaRelease* release);
 
 // The leader in the image, or kNoNode if that is this broker and it would still reject requests.
 NodeId served_leader(const Services& services, const meta::TopicImage& topic, PartitionId index);
@@ -80,7 +81,7 @@ wire::ListConfigResourcesResponse list_config_resources(const Services& services
                                                         const wire::ListConfigResourcesRequest& request);
 wire::DescribeTopicPartitionsResponse describe_topic_partitions(const Services& services, const Call& call,
                                                                 const wire::DescribeTopicPartitionsRequest& request);
-void describe_features(const BrokerConfig& config, std::int16_t version, wire::ApiVersionsResponse& response);
+void describe_features(const BrokerConfig& config, const Call& call, wire::ApiVersionsResponse& response);
 wire::UpdateFeaturesResponse update_features(const Services& services, const Call& call,
                                              const wire::UpdateFeaturesRequest& request);
 env::Task<wire::UnregisterBrokerResponse> unregister_broker(Services& services, const Call& call,

@@ -37,6 +37,7 @@ Result<std::vector<Door>> open_loopback_doors(const std::vector<Host>& hosts, co
                      .broker = {server.address, port},
                      .protocol = protocol,
                      .usual_port = usual});
+    doors.back().is_of_controllers = doors.back().listener_port() == plan::listener_port(plan::ListenerClass::control);
     return {};
   };
   using enum plan::ListenerClass;

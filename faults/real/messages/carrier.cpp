@@ -11,7 +11,7 @@
 #include "faults/real/clock.h"
 #include "faults/real/companion.h"
 #include "faults/real/loopback/admission.h"
-#include "faults/real/messages/inspector.h"
+#include "faults/real/messages/interception.h"
 #include "faults/real/messages/session.h"
 #include "faults/real/netns.h"
 #include "faults/real/switch.h"
@@ -35,7 +35,7 @@ class Carrier {
     Instant at = now();
     std::vector<pollfd> polls{{control_, POLLIN, 0}};
     for (const Door& door : doors_) polls.push_back({door.listening ? door.listener.get() : -1, POLLIN, 0});
-    Instant wake = admission_.next();
+    Instant wake = std::min(admission_.next(), interception_.next());
     for (const auto& [number, session] : sessions_) {
       polls.push_back(session->polled(Side::client, at));
       polls.push_back(session->polled(Side::broker, at));
@@ -47,9 +47,10 @@ class Carrier {
     const timespec timeout{wait / 1s, (wait % 1s).count()};
     if (::ppoll(polls.data(), polls.size(), &timeout, nullptr) < 0) return;
     at = now();
+    interception_.advance(at);
     for (std::size_t i = 1 + doors_.size(); const auto& [number, session] : sessions_) {
       session->advance(polls[i].revents, polls[i + 1].revents, at);
-      if (inspector_) inspector_->offer(number, session->conversation());
+      interception_.offer(number, session->conversation(), at);
       i += 2;
     }
     for (std::size_t i = 0; i < doors_.size(); ++i) {
@@ -59,9 +60,9 @@ class Carrier {
     for (Admission::Caller& caller : admission_.admit(at)) open_on_loopback(std::move(caller));
     if (polls[0].revents != 0) obey(control_, at);
     if (polls.back().revents != 0) obey(attached_.get(), at);
-    std::erase_if(sessions_, [this](const auto& entry) {
+    std::erase_if(sessions_, [this, at](const auto& entry) {
       const bool over = entry.second->over();
-      if (over && inspector_) inspector_->closed(entry.first);
+      if (over) interception_.closed(entry.first, at);
       return over;
     });
     rules_.report();
@@ -72,11 +73,13 @@ class Carrier {
     sockaddr_in from{};
     socklen_t size = sizeof from;
     Fd client(::accept4(door.listener.get(), reinterpret_cast<sockaddr*>(&from), &size, SOCK_NONBLOCK | SOCK_CLOEXEC));
+    if (!client && errno == EMFILE && !std::exchange(has_lacked_files_, true))
+      std::fputs("ordeal: the message proxy cannot accept a connection: Too many open files\n", stderr);
     if (!client) return;
     if (link_orders_ >= 0) return admission_.add(std::move(client), door, at);
     const std::uint32_t source = from.sin_family == AF_INET ? from.sin_addr.s_addr : 0;
     const auto host = hosts_.find(source);
-    const std::string name = host == hosts_.end() ? "?" : host->second;
+    const std::string name = host == hosts_.end() ? requests::kUnknownHost : host->second;
     Fd broker;
     if (door.netns >= 0) {
       const InNetns inside(door.netns);
@@ -104,7 +107,7 @@ class Carrier {
     send_at_once(broker);
     const std::uint64_t number = ++connections_;
     std::optional<FetchTap> tap;
-    if (name.starts_with('n') && door.listener_port() != plan::listener_port(plan::ListenerClass::control)) {
+    if (name.starts_with('n') && !door.is_of_controllers) {
       tap.emplace(tapped_, json{{"follower", name}, {"leader", door.node}, {"connection", number}});
     }
     const Session::Route route{.link = {name, door.node, door.listener_port()},
@@ -160,7 +163,7 @@ class Carrier {
     }
   }
 
-  // The program that inspects messages gets a socket of its own, so that they do not wait for the nemesis.
+  // The program that injects faults of requests gets a socket of its own, so that it does not wait for the nemesis.
   void attach(const std::string& path) {
     sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
     path.copy(address.sun_path, sizeof address.sun_path - 1);
@@ -169,26 +172,38 @@ class Carrier {
     ORDEAL_CHECK(result == 0, "connecting to {}: {}", path, std::strerror(errno));
   }
 
+  // A command with `call` gets a reply with that number, once it is in effect.
   void obey(int from, Instant at) {
-    const json order = receive_order(from).body;
-    if (order.contains("tap")) return tap(order["tap"]);
-    if (order.contains("attach")) return attach(order["attach"]);
-    if (order.contains("echo")) return tell(from, {{"event", "echo"}, {"requests", rules_.requests()}});
+    Packet packet = receive_order(from);
+    const json& order = packet.body;
+    const auto reply = [from, call = order.value("call", 0)](json result) {
+      if (call != 0) tell(from, {{"event", "reply"}, {"call", call}, {"result", std::move(result)}});
+    };
+    if (order.contains("add") || order.contains("report")) return interception_.execute(order, reply, at);
+    if (order.contains("requests")) return reply(rules_.requests());
+    if (order.contains("answer")) interception_.answer(order["answer"], at);
+    if (order.contains("tap")) tap(order["tap"]);
+    if (order.contains("attach")) attach(order["attach"]);
+    if (order.contains("open")) {
+      doors_.push_back({.listener = std::move(packet.descriptors.at(0)),
+                        .node = order.at("node"),
+                        .broker = {htonl(INADDR_LOOPBACK), order["open"]},
+                        .protocol = order.at("control").get<bool>() ? sim::Protocol::control : sim::Protocol::kafka,
+                        .listening = false});
+    }
     if (order.contains("listen"))
-      return listen([&](const Door& door) { return door.broker.port == order["listen"]; }, order.at("on"));
-    if (order.contains("inspect_in")) {
-      inspector_.emplace(order["inspect_in"], [from](const json& event) { tell(from, event); });
-      return;
+      listen([&](const Door& door) { return door.broker.port == order["listen"]; }, order.at("on"));
+    if (order.contains("arm")) rules_.arm(rule_from(order["arm"]));
+    if (order.contains("disarm")) {
+      rules_.disarm(order["disarm"]);
+      for (const auto& [number, session] : sessions_) session->conversation().disarm(order["disarm"], at);
     }
-    if (order.contains("resume")) {
-      const auto session = sessions_.find(order["resume"].get<std::uint64_t>());
-      if (inspector_ && session != sessions_.end()) inspector_->resume(order, session->second->conversation(), at);
-      return;
-    }
-    if (order.contains("arm")) return rules_.arm(rule_from(order["arm"]));
-    const std::string id = order.at("disarm");
-    rules_.disarm(id);
-    for (const auto& [number, session] : sessions_) session->conversation().disarm(id, at);
+    reply(json::object());
+  }
+
+  Conversation* conversation_of(std::uint64_t connection) {
+    const auto session = sessions_.find(connection);
+    return session == sessions_.end() ? nullptr : &session->second->conversation();
   }
 
   static Packet receive_order(int from) {
@@ -212,8 +227,10 @@ class Carrier {
   MessageRules rules_{[this](const json& what) { tell(control_, what); }};
   std::ofstream tap_file_;
   TappedTopic tapped_;
-  std::optional<Inspector> inspector_;
+  Interception interception_{rules_, [this](std::uint64_t connection) { return conversation_of(connection); },
+                             [this](const json& question) { tell(attached_ ? attached_.get() : control_, question); }};
   std::uint64_t connections_ = 0;
+  bool has_lacked_files_ = false;
   std::map<std::uint64_t, std::unique_ptr<Session>> sessions_;
 };
 

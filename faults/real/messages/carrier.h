@@ -23,6 +23,7 @@ struct Door {
   sim::Protocol protocol = sim::Protocol::kafka;
   bool listening = true;
   std::uint16_t usual_port = 0;  // by which faults name the listener, if the broker has another port
+  bool is_of_controllers = false;
 
   std::uint16_t listener_port() const { return usual_port != 0 ? usual_port : broker.port; }
 };

@@ -26,7 +26,8 @@ Result<std::vector<Door>> open_doors(const std::vector<Host>& hosts, sim::Protoc
                        .netns = host.netns.get(),
                        .node = host.id,
                        .broker = {host.address, port},
-                       .protocol = listener == ListenerClass::control ? controllers : sim::Protocol::kafka});
+                       .protocol = listener == ListenerClass::control ? controllers : sim::Protocol::kafka,
+                       .is_of_controllers = listener == ListenerClass::control});
     }
   }
   return doors;

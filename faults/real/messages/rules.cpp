@@ -33,8 +33,7 @@ json to_json(const MessageRule& rule) {
           {"by", rule.by.count()},
           {"skip", rule.skip},
           {"count", rule.count},
-          {"port", rule.port},
-          {"inspect", rule.inspect}};
+          {"port", rule.port}};
 }
 
 MessageRule rule_from(const json& json) {
@@ -47,8 +46,7 @@ MessageRule rule_from(const json& json) {
           .by = Duration(json.at("by").get<std::int64_t>()),
           .skip = json.at("skip"),
           .count = json.at("count"),
-          .port = json.at("port"),
-          .inspect = json.at("inspect")};
+          .port = json.at("port")};
 }
 
 void MessageRules::arm(MessageRule rule) {

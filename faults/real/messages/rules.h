@@ -30,7 +30,7 @@ struct MessageRule {
   std::uint64_t skip = 0;
   std::uint64_t count = 1;
   std::uint16_t port = 0;  // of the broker's listener; 0: any
-  bool inspect = false;    // a held message waits for the Inspector, even after its rule is gone
+  bool inspect = false;    // a held message waits for the Interceptor, even after its rule is gone
 };
 
 nlohmann::json to_json(const MessageRule& rule);

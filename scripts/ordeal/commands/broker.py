@@ -5,7 +5,6 @@ import json
 import os
 import re
 import socket
-from typing import TypeVar
 
 from ordeal.arguments import setting
 from ordeal.cli import Parser
@@ -13,8 +12,6 @@ from ordeal.errors import OrdealError, usage
 from ordeal.terminal import Terminal
 from ordeal.throwaway.cluster import Cluster
 from ordeal.throwaway.foreground import serve
-
-Kind = TypeVar("Kind", bound=Cluster)
 
 
 def parser() -> Parser:
@@ -84,18 +81,7 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
         return _health(arguments, topics)
     if arguments.client_config:
         raise usage("--client-config needs --health")
-    if arguments.control is None:
-        serve(_configured(Cluster, arguments, topics), arguments.json)
-    else:
-        from ordeal.throwaway import broker, control  # these imports would delay every start
-
-        controlled = _configured(broker.Broker, arguments, topics)
-        serve(controlled, arguments.json, control=control.serving(controlled, arguments.control))
-    return 0
-
-
-def _configured(kind: type[Kind], arguments: argparse.Namespace, topics: dict[str, int]) -> Kind:
-    return kind(
+    cluster = Cluster(
         arguments.nodes,
         port=arguments.port,
         host=arguments.host,
@@ -108,7 +94,10 @@ def _configured(kind: type[Kind], arguments: argparse.Namespace, topics: dict[st
         acls=arguments.acls,
         metrics_port=arguments.metrics_port,
         proxy=arguments.control is not None,
+        control=arguments.control,
     )
+    serve(cluster, arguments.json)
+    return 0
 
 
 def _health(arguments: argparse.Namespace, topics: dict[str, int]) -> int:

@@ -1,8 +1,9 @@
-"""`ordeal package`: builds the wheel."""
+"""`ordeal package`: builds the wheel, and the packages of the test broker."""
 
 import argparse
 import json
 import os
+import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -10,7 +11,7 @@ from pathlib import Path
 from ordeal import paths
 from ordeal.cli import Parser
 from ordeal.errors import OrdealError
-from ordeal.package import debian, home, sysroot
+from ordeal.package import debian, home, languages, sysroot
 from ordeal.terminal import Terminal
 from ordeal.toolchain import build
 
@@ -18,7 +19,8 @@ from ordeal.toolchain import build
 def parser() -> Parser:
     p = Parser(
         "package",
-        "Build a self-contained wheel. Built on Debian 12, it needs only Python and glibc 2.28 or later.",
+        "Build a self-contained wheel, and packages of the test broker for Maven, Go and npm. Built on Debian 12, they need only "
+        "glibc 2.28 or later. The Maven repository is left out unless mvn and javac are installed.",
         "  ./ordeal package && pipx install dist/ordeal-*.whl",
     )
     p.add_argument("--out", metavar="DIR", type=Path, default=paths.ROOT / "dist", help="the output directory (default dist)")
@@ -39,7 +41,15 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
     if done.returncode != 0:
         raise OrdealError("the wheel could not be built", "fix the error above", detail=done.stdout)
     wheel = paths.ROOT / done.stdout.splitlines()[-1]
+    terminal.live("package", "packaging the test broker")
+    packages = languages.Packages(wheel)
+    others = {"go": packages.for_go(), "npm": packages.for_npm()}
+    if missing := [tool for tool in languages.JAVA_TOOLS if not shutil.which(tool)]:
+        terminal.line(f"the Maven repository was not built, because {missing[0]} is not installed")
+    else:
+        others["maven"] = packages.for_maven()
     if arguments.json:
-        print(json.dumps({"exit": 0, "wheel": str(wheel), "bytes": wheel.stat().st_size}))
+        print(json.dumps({"exit": 0, "wheel": str(wheel), "bytes": wheel.stat().st_size} | others, default=str))
+    terminal.lines(f"{paths.shown(path)}: the test broker for {name}" for name, path in others.items())
     terminal.line(f"{paths.shown(wheel)}, {wheel.stat().st_size / 1e6:.0f} MB; next: install it with pipx, on this or another machine")
     return 0

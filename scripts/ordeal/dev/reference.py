@@ -11,7 +11,7 @@ from ordeal.app.checking import properties as app_properties
 from ordeal.app.declared import steps as app_steps
 from ordeal.config import catalog
 from ordeal.defects.table import KNOWN_DEFECTS, NEWEST
-from ordeal.interception import possible_errors
+from ordeal.interception.rules import injectable_errors
 from ordeal.situations import catalog as situations
 from ordeal.situations import choices, guest
 from ordeal.situations import settings as situation_settings
@@ -138,7 +138,7 @@ def pages(commands: list[Command]) -> dict[Path, str]:
         "known_defects": KNOWN_DEFECTS,
         "newest_kafka": NEWEST,
         "pace": pace,
-        "possible_errors": possible_errors,
+        "errors": injectable_errors(),
         "app_steps": app_steps,
         "app_properties": app_properties.ALL,
         "sets": json.loads(GUARANTEE_RULES.read_text(encoding="utf-8"))["sets"],

@@ -1,27 +1,18 @@
-"""Controls the message proxy of a trial, or runs one on loopback ports without privileges."""
+"""Adds faults of requests to the message proxy of a trial, and responds to its questions (docs/internals/nemesis.md)."""
 
-import contextlib
+import concurrent.futures
+import itertools
 import json
-import queue
 import socket
-import subprocess
 import threading
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping
 from typing import Any, NamedTuple
 
-from ordeal import paths
 from ordeal.errors import OrdealError
+from ordeal.interception.rules import Rule
+from ordeal.kafka.codec import Values
 
-DROP, HOLD = 1, 3  # plan::MessageAction
-CLIENTS = "?"  # the proxy's name for every host that it does not know
-PACKET_MAX, RESPONSE_S = 1 << 16, 60
-
-
-class Listener(NamedTuple):
-    bound: socket.socket
-    node: int
-    port: int  # of the broker, on 127.0.0.1
-    control: bool = False  # whether it carries the controllers' protocol
+PACKET_MAX, RESPONSE_S = 1 << 17, 60
 
 
 class Requests(NamedTuple):
@@ -29,75 +20,114 @@ class Requests(NamedTuple):
     last_ns: int
 
 
+class ActiveRule:
+    """Its attributes are those of the last refresh() or end(). It is thread-safe."""
+
+    def __init__(self, proxy: "Proxy", number: int):
+        self._proxy, self._number, self._lock, self._has_ended = proxy, number, threading.Lock(), False
+        self.fired = self.first_fired_ns = 0
+        self.requests: list[Values] = []
+        self.unmatched: list[str] = []  # describes the other requests of its API
+
+    def refresh(self) -> "ActiveRule":
+        self._report(ends=False)
+        return self
+
+    def end(self) -> None:
+        """Releases the messages that it holds."""
+        self._report(ends=True)
+
+    def _report(self, ends: bool) -> None:
+        with self._lock:
+            if not self._has_ended and (state := self._proxy.call(report=self._number, end=ends)):
+                self.fired, self.first_fired_ns, self.unmatched = state["fired"], state["first_fired_ns"], state["unmatched"]
+                self.requests += state["requests"]
+            self._has_ended |= ends
+
+
 class Proxy:
-    """It is thread-safe, and send() never blocks, because the proxy may itself be waiting for an event to be read."""
+    """It is thread-safe. The callbacks of rules run on its own thread, and must not call it."""
 
     def __init__(self, control: socket.socket):
-        self.requests: dict[str, dict[str, Requests]] = {}  # of a trial's clients by host and API, as of the last flush()
-        self.on_event: Callable[[dict[str, Any]], None] = lambda event: None
-        self._commands: queue.SimpleQueue[bytes] = queue.SimpleQueue()
-        self._flushing, self._echoed = threading.Lock(), threading.Semaphore(0)
-        self._error: Exception | None = None
+        self.topic_names: Mapping[str, str] = {}  # by id
+        self._control, self._numbers = control, itertools.count(1)
+        self._calls: dict[int, concurrent.futures.Future[dict[str, Any]]] = {}
+        self._rules: dict[int, Rule] = {}
+        self._failure: concurrent.futures.Future[Any] = concurrent.futures.Future()
         self._is_closed = False
-        self._control = control
         control.setblocking(True)  # despite socket.setdefaulttimeout()
-        self._threads = [threading.Thread(target=work, daemon=True) for work in (self._read, self._write)]
-        for thread in self._threads:
-            thread.start()
+        self._reader = threading.Thread(target=self._read, daemon=True)
+        self._reader.start()
 
-    def send(self, **command: object) -> None:
-        self._commands.put(json.dumps(command).encode())
+    def add(self, rule: Rule) -> ActiveRule:
+        """Questions name the rule by a number of the caller's, because one can arrive before this method has returned."""
+        self._rules[number := next(self._numbers)] = rule
+        return ActiveRule(self, self.call(**rule.command, asks=number if rule.on_match else 0).get("id", 0))
 
-    def arm(self, name: str, action: int, sender: str, receiver: str, reply: bool, api: str = "", inspect: bool = False) -> None:
-        rule = {"id": name, "action": action, "from": sender, "to": receiver, "reply": reply, "api": api, "inspect": inspect}
-        self.send(arm=rule | {"by": 0, "skip": 0, "count": 2**63, "port": 0})
+    def requests(self, host: str) -> dict[str, Requests]:
+        """Returns those of a client since the start of the trial, by API."""
+        return {api: Requests(*row) for api, row in self.call(requests=True).get(host, {}).items()}
 
-    def flush(self) -> None:
-        """Returns when every earlier command is in effect."""
-        with self._flushing:
-            self.send(echo=True)
-            if (self._error or not self._echoed.acquire(timeout=RESPONSE_S) or self._error) and not self._is_closed:
-                raise OrdealError(f"the message proxy has failed: {self._error or 'it does not respond'}") from self._error
+    def call(self, **command: object) -> dict[str, Any]:
+        """Returns when the command is in effect. After close(), the result is empty."""
+        reply = self._calls[number := next(self._numbers)] = concurrent.futures.Future()
+        self._send(command | {"call": number})
+        concurrent.futures.wait([reply, self._failure], RESPONSE_S, concurrent.futures.FIRST_COMPLETED)
+        if reply.done() and "error" not in reply.result():
+            return reply.result()
+        if reply.done():
+            raise OrdealError(f"the message proxy has rejected a command: {reply.result()['error']}")
+        if self._is_closed:
+            return {}
+        error = self._failure.exception() if self._failure.done() else None
+        raise OrdealError(f"the message proxy has failed: {error or 'it does not respond'}") from error
 
     def close(self) -> None:
         self._is_closed = True
         with self._control:
             self._control.shutdown(socket.SHUT_RDWR)
-            self._commands.put(b"")
-            for thread in self._threads:
-                thread.join()
+            self._reader.join()
+
+    def _send(self, command: Mapping[str, object]) -> None:
+        try:
+            self._control.send(json.dumps(command).encode(), socket.MSG_NOSIGNAL)
+        except OSError as error:
+            if not (self._is_closed or isinstance(error, ConnectionError)):  # _read() reports an exit
+                raise
 
     def _read(self) -> None:
         try:
-            while packet := self._control.recv(PACKET_MAX):
-                if (event := json.loads(packet))["event"] == "echo":
-                    self.requests = {host: {api: Requests(*row) for api, row in of.items()} for host, of in event["requests"].items()}
-                    self._echoed.release()
+            while True:
+                if (event := self._receive())["event"] == "reply":
+                    self._calls.pop(event["call"]).set_result(event["result"])
                 else:
-                    self.on_event(event)
+                    self._send({"answer": self._answer(event)})
+        except Exception as error:  # call() raises it in the caller's thread
+            self._failure.set_exception(error)
+
+    def _receive(self) -> dict[str, Any]:
+        packet, descriptors, _, _ = socket.recv_fds(self._control, PACKET_MAX, 1)
+        if not packet:
             raise EOFError("its process has exited")
-        except Exception as error:  # flush() raises it in the caller's thread
-            self._error = error
-            self._echoed.release()
+        for descriptor in descriptors:  # the body was too long for a packet
+            with open(descriptor, "rb") as file:
+                file.seek(0)
+                packet = file.read()
+        return dict(json.loads(packet))
 
-    def _write(self) -> None:
-        with contextlib.suppress(ConnectionError):  # _read() reports the exit
-            for command in iter(self._commands.get, b""):
-                self._control.send(command, socket.MSG_NOSIGNAL)
-
-
-class LoopbackProxy(Proxy):
-    def __init__(self, listeners: Sequence[Listener], nodes_by_address: Mapping[str, str]):
-        ours, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
-        rows = [{"fd": one.bound.fileno(), "node": str(one.node), "port": one.port, "control": one.control} for one in listeners]
-        command = [str(paths.binary("ordeal-nemesis")), "--proxy", json.dumps({"listeners": rows, "hosts": nodes_by_address})]
-        with theirs:
-            theirs.setblocking(True)
-            inherited = [one.bound.fileno() for one in listeners]
-            self.process = subprocess.Popen(command, stdin=theirs.fileno(), pass_fds=inherited, start_new_session=True)
-        super().__init__(ours)
-
-    def close(self) -> None:
-        with self.process:
-            super().close()
-            self.process.kill()
+    def _answer(self, question: Mapping[str, Any]) -> dict[str, Any]:
+        if "topic_id" in question:
+            known = {question["topic_id"]} & self.topic_names.keys()
+            return {"names": {topic_id: self.topic_names[topic_id] for topic_id in known}}
+        rule, response = self._rules[question["fault"]], question["response"]
+        assert rule.on_match
+        answer: dict[str, Any] = {"mismatch": rule.on_match(question["request"], response) or ""}
+        if rule.selects:
+            topics = {topic.get("Topic") or topic["TopicId"]: topic["Partitions"] for topic in response["Responses"]}
+            answer["partitions"] = [
+                (topic, row["PartitionIndex"])
+                for topic, rows in topics.items()
+                for row in rows
+                if rule.selects(self.topic_names.get(topic, topic), row)
+            ]
+        return answer

@@ -17,7 +17,7 @@ from ordeal.errors import OrdealError
 from ordeal.package.debian import DATABASE, HOST, System, exit_on_error
 
 SHARE = Path("/usr/share")
-SOURCES = ("broker", "checker", "faults", "simulator", "workloads")
+SOURCES = ("broker", "checker", "faults", "simulator", "testbroker", "workloads")
 INDEX = "README.txt"
 INTRODUCTION = """Third-party software
 

@@ -1,6 +1,5 @@
 """Starts a broker from the KAFKA_* variables of Apache Kafka's image, which is how Testcontainers configures one."""
 
-import contextlib
 import os
 import re
 import subprocess
@@ -11,9 +10,7 @@ from dataclasses import dataclass
 from ordeal import paths
 from ordeal.errors import OrdealError, usage
 from ordeal.printable import error_text
-from ordeal.throwaway import control
 from ordeal.throwaway.broker import Broker
-from ordeal.throwaway.cluster import DECIDED
 from ordeal.throwaway.foreground import serve
 
 AWAITED = "Transitioning from RECOVERY to RUNNING"  # Testcontainers waits for this log line
@@ -26,7 +23,13 @@ WIRING = (
     "security.inter.broker.protocol",
     "sasl.mechanism.inter.broker.protocol",
     "sasl.mechanism.controller.protocol",
-    *DECIDED,
+    "node.id",
+    "broker.id",
+    "controller.quorum.voters",
+    "listeners",
+    "advertised.listeners",
+    "log.dirs",
+    "log.dir",
 )
 OF_A_JVM = re.compile(r"KAFKA_(.*OPTS|(TOOLS_)?LOG4J_.*|JMX_.*|VERSION)")
 
@@ -53,28 +56,28 @@ class Listener:
     protocol: str
     advertised: str
 
+    @property
+    def reachable_at(self) -> str:
+        return re.sub(r"^(0\.0\.0\.0|\[::])?:", "localhost:", self.advertised or f"{self.host}:{self.port}")
+
 
 class ImageBroker(Broker):
     """The first listener becomes CLIENT, and the others keep their names. The node reaches itself through private listeners."""
 
-    def __init__(self, listeners: Mapping[str, Listener], data: str | None, settings: Mapping[str, str], proxy: bool) -> None:
+    def __init__(self, listeners: Mapping[str, Listener], data: str | None, settings: Mapping[str, str], control: str | None) -> None:
         (name, self._first), *others = listeners.items()
         renamed = {key.replace(f"listener.name.{name.lower()}.", "listener.name.client."): value for key, value in settings.items()}
         self._super_users = renamed.pop("super.users", "")
-        super().__init__(
-            host=self._first.host, port=self._first.port, advertise=self._first.advertised, data=data, settings=renamed, proxy=proxy
-        )
+        host, port, advertise, proxy = self._first.host, self._first.port, self._first.advertised, control is not None
+        super().__init__(host=host, port=port, advertise=advertise, data=data, settings=renamed, proxy=proxy, control=control)
         self._others = dict(others)
+        self._options |= {
+            "awaits_settings": True,
+            "more_listeners": ",".join(f"{name}://{one.host}:{one.port}" for name, one in others),
+            "more_advertised": ",".join(f"{name}://{one.reachable_at}" for name, one in others),
+        }
 
-    def _places(self, ports: contextlib.ExitStack) -> list[dict[str, object]]:
-        (place,) = super()._places(ports)
-        for name, listener in self._others.items():
-            advertised = re.sub(r"^(0\.0\.0\.0|\[::])?:", "localhost:", listener.advertised or f"{listener.host}:{listener.port}")
-            place["listeners"] = f"{place['listeners']},{name}://{listener.host}:{listener.port}"
-            place["advertised.listeners"] = f"{place['advertised.listeners']},{name}://{advertised}"
-        return [place]
-
-    def _security_settings(self) -> dict[str, str]:
+    def _security_settings(self, hosts: list[str]) -> dict[str, str]:
         settings = {"listener.security.protocol.map": "REPLICATION:PLAINTEXT,CONTROLLER:PLAINTEXT"}
         if self._settings.get("authorizer.class.name"):  # the node needs a principal of its own
             from ordeal.credentials import Credentials
@@ -106,7 +109,7 @@ def broker_of(environment: Mapping[str, str]) -> Broker:
     if cluster := environment.get("CLUSTER_ID"):
         settings["cluster.id"] = cluster
     listeners = {name: Listener(hosts[name], int(ports[name]), protocols.get(name, name), advertised.get(name, "")) for name in names}
-    return ImageBroker(listeners, given.get("log.dirs"), settings, CONTROL in environment)
+    return ImageBroker(listeners, given.get("log.dirs"), settings, environment.get(CONTROL))
 
 
 if __name__ == "__main__":
@@ -114,9 +117,7 @@ if __name__ == "__main__":
         ignored = unknown_variables(os.environ)
         warnings = "".join(f"\nwarning: {name} names no setting and is ignored" for name in ignored)
         broker = broker_of({name: value for name, value in os.environ.items() if name not in ignored})
-        serve(
-            broker, more=f"{warnings}\n{AWAITED}", control=control.serving(broker, os.environ[CONTROL]) if CONTROL in os.environ else None
-        )
+        serve(broker, more=f"{warnings}\n{AWAITED}")
     except OrdealError as error:
         sys.stderr.write(error_text(error.message, detail=error.detail))
         sys.exit(error.code)

@@ -9,15 +9,15 @@ from ordeal.throwaway.cluster import Cluster
 STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
 
-def serve(broker: Cluster, as_json: bool = False, more: str = "", control: contextlib.AbstractContextManager[str] | None = None) -> None:
+def serve(broker: Cluster, as_json: bool = False, more: str = "") -> None:
     for number in STOP_SIGNALS:
         if number != signal.SIGHUP or signal.getsignal(number) != signal.SIG_IGN:  # as under nohup
             signal.signal(number, _interrupt)
-    with broker, control or contextlib.nullcontext("") as url, contextlib.suppress(KeyboardInterrupt):
+    with broker, contextlib.suppress(KeyboardInterrupt):
         facts = {"ready": True, "bootstrap": broker.bootstrap, "data": str(broker.folder), "pids": broker.pids}
-        if url:
-            facts["control"] = url
-            more = f"\ncontrol {url}{more}"
+        if broker.control:
+            facts["control"] = broker.control
+            more = f"\ncontrol {broker.control}{more}"
         if broker.metrics:
             facts["metrics"] = broker.metrics
             more += "".join(f"\nmetrics {url}" for url in broker.metrics)

@@ -12,7 +12,7 @@ from ordeal.defects.transactions import Transactions
 from ordeal.errors import OrdealError
 from ordeal.jvm import suspects
 from ordeal.situations.journal import read_events
-from ordeal.trial import advice, availability, history_verdict, situation_verdict
+from ordeal.trial import advice, availability, history_verdict, situation_verdict, step_tests
 from ordeal.trial.verdict_builder import Row, VerdictBuilder
 
 NO_RECOVERY = "the cluster did not recover"
@@ -55,6 +55,7 @@ def complete(checked: Row, run: Path, promise: str | None, list_all: Callable[[]
         availability.apply_limit(verdict, measured, limit_s)
     _add_breakdowns(verdict, trial, times)
     advice.apply(verdict, run, trial, events, explainer)
+    step_tests.add_to(verdict, trial)
     verdict.add("notes", *suspects.add_to(verdict.violations, run))
     notes = trial.get("notes") or []
     verdict.add("notes", *map(str, notes if isinstance(notes, list) else [notes]), *availability.stalls(measured, faults))

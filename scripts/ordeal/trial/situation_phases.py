@@ -21,7 +21,7 @@ from ordeal.kafka.admin import Dial, Endpoint
 from ordeal.kafka.survey import OTHER
 from ordeal.monitoring.monitor import Monitor
 from ordeal.pace import EXTENSION_MAX
-from ordeal.situations import catalog, composed, faults, features, guest, probes, rounds, settings
+from ordeal.situations import catalog, composed, coordinators, faults, features, guest, probes, rounds, settings
 from ordeal.situations.cluster import Cluster
 from ordeal.situations.director import Director
 from ordeal.situations.episode import OFFLOAD
@@ -86,6 +86,7 @@ def _own_cluster(target: Target, brokers: Mapping[int, Endpoint], dial: Dial) ->
         changed = {} if cluster.is_foreign else survey.changed  # another broker has other defaults
         cluster.given_settings = probes.relevant_settings(survey.defaults) | changed | target.spec.settings
         cluster.has_short_timers = settings.has_short_timers(survey.defaults)
+        coordinators.leave_out_unavailable(cluster, survey)
     return cluster
 
 
@@ -137,6 +138,7 @@ class SituationPhases:
             cluster = Cluster(target.brokers, target.dial, target.patience, has_metadata_log=False)
             cluster.guest_prefix, cluster.is_foreign = f"{target.spec.topic}.", target.software == OTHER
             cluster.given_settings = probes.relevant_settings(target.survey.defaults)
+            coordinators.leave_out_unavailable(cluster, target.survey)
             return cluster
         assert target.controlled
         dial = secured(resources.enter_context(dialer_process.opened(self._monitor.nemesis, run)).dial, target.credentials)

@@ -136,6 +136,7 @@ def show(terminal: Terminal, folder: Path, verdict: dict, replay: str) -> None:
     page = _page(folder)
     for step in verdict.get("next", []):
         terminal.lines(f"{indent}{text}" for text in (step["text"], *[f"  {step['command']}"] * bool(step["command"])))
+        terminal.lines(f"{indent}  {line}" for line in step.get("code", "").splitlines())
     terminal.line(f"{indent}report  {page}     again  {replay}")
 
 

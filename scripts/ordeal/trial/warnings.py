@@ -7,7 +7,6 @@ from ordeal.app.declared import steps
 from ordeal.app.running import wire
 from ordeal.config import plans, scenarios
 from ordeal.config.spec import Spec
-from ordeal.interception import possible_errors
 from ordeal.situations import composed
 from ordeal.terminal import Terminal
 
@@ -35,7 +34,7 @@ def of(spec: Spec) -> Iterator[str]:
 def _of_obsolete_errors(spec: Spec) -> Iterator[str]:
     fields = plans.parse(spec.plan_text.encode(), spec.plan_name).fields
     requests = (step["params"] for step in scenarios.faults_in(fields) if step["do"] == steps.REQUEST)
-    texts = (possible_errors.warning(rule.api, rule.error.name) for params in requests for rule in wire.rules_of(params, ()))
+    texts = (text for params in requests for text in wire.rules_of(params, ()).values())
     yield from (f"plan {spec.plan_name}: {text}" for text in dict.fromkeys(texts) if text)
 
 

@@ -9,6 +9,7 @@ import sys
 from pathlib import Path
 
 import apps
+import junit
 import pytest
 from cluster import free_ports
 from harness import ROOT, told, until
@@ -19,6 +20,12 @@ from ordeal.targets.kafka.maven import PLUGIN
 
 pytestmark = pytest.mark.long
 NAME = f"ordeal-test-{os.getpid()}"  # the name of the image, the network and the container
+# Testcontainers would pull images for its reaper and its checks.
+WITHOUT_PULLS = {
+    "TESTCONTAINERS_RYUK_DISABLED": "true",
+    "TESTCONTAINERS_CHECKS_DISABLE": "true",
+    "TESTCONTAINERS_HOST_OVERRIDE": "localhost",
+}
 
 
 @pytest.fixture(scope="module")
@@ -106,10 +113,17 @@ def test_a_request_is_failed_from_outside(run, arguments):
         run("docker", "rm", "-fv", NAME)
 
 
+def test_the_junit_extension_uses_it_where_the_broker_cannot_run(run, docker, packages, tmp_path):
+    project = junit.Project(tmp_path, packages["maven"], [junit.EXAMPLE], "-Pcontainers")
+    properties = [f"-Duser.home={tmp_path}", f"-Dordeal.image={NAME}:latest"]
+    next(project.jars.glob("ordeal-broker-*")).unlink()
+    assert project.passed(properties=properties, env=os.environ | docker | WITHOUT_PULLS) == 1
+
+
 def test_testcontainers_starts_it_in_place_of_kafkas_image(run, tmp_path):
     source = Path(__file__).with_name("testcontainers")
     run("mvn", "-q", "-B", "-f", source / "pom.xml", f"{PLUGIN}:copy-dependencies", f"-DoutputDirectory={tmp_path}")
-    # Testcontainers would pull images for its reaper and its checks.
-    how = {"TESTCONTAINERS_RYUK_DISABLED": "true", "TESTCONTAINERS_CHECKS_DISABLE": "true", "TESTCONTAINERS_HOST_OVERRIDE": "localhost"}
-    done = run("java", f"-Duser.home={tmp_path}", "-cp", f"{tmp_path}/*", source / "WriteAndRead.java", f"{NAME}:latest", NAME, **how)
+    done = run(
+        "java", f"-Duser.home={tmp_path}", "-cp", f"{tmp_path}/*", source / "WriteAndRead.java", f"{NAME}:latest", NAME, **WITHOUT_PULLS
+    )
     assert done.stdout == "the added listener advertises ('kafka', 19092)\nhello from one of 4\n", told(done)

@@ -1,6 +1,8 @@
 """The test broker's faults of nodes, leaders, groups and producers."""
 
 import contextlib
+import os
+import signal
 import socket
 
 import pytest
@@ -73,6 +75,23 @@ def test_killed_nodes_refuse_connections_and_return_with_their_data(broker):
     broker.restart(1)
     assert write(broker, "after") > 0
     broker.pause(1)  # stop() must end it
+
+
+@pytest.mark.parametrize("broker", [{"nodes": 1}, {}, {"nodes": 1, "tls": True}], indirect=True)
+def test_an_added_node_gets_replicas_and_faults(broker):
+    count = broker.nodes
+    assert broker.add_node() == broker.nodes == len(admin.endpoints(broker.bootstrap)) == len(broker.pids) == count + 1
+    broker.create_topics({"b": broker.nodes})
+    partition = next(number for number in range(broker.nodes) if broker.leader("b", number) == broker.nodes)
+    with broker.kill(broker.nodes):
+        assert broker.leader("a") < broker.nodes
+    assert broker.move_leader("b", partition, to=broker.nodes) == broker.nodes
+
+
+def test_a_node_that_was_killed_from_outside_can_be_restarted(broker):
+    os.kill(pid := broker.pids[(first := broker.leader("a")) - 1], signal.SIGKILL)
+    broker.restart(first)
+    assert pid not in broker.pids and broker.move_leader("a", to=first) == first
 
 
 def test_a_coordinator_moves_with_its_offsets(broker):

@@ -1,31 +1,34 @@
 """The test broker's faults of single requests, as clients see them."""
 
 import contextlib
+import functools
 import itertools
+import math
 import os
-import random
 import socket
 
 import pytest
 from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition
 from harness import until
 
-from ordeal import Broker, FaultNotFired, OrdealError
-from ordeal.interception import possible_errors
-from ordeal.interception.faults import NAMED_IN_RESPONSE
-from ordeal.interception.messages import Request
-from ordeal.interception.refusals import Refusal
+from ordeal import Broker, Fault, FaultNotFired, OrdealError
+from ordeal.app.declared import steps
+from ordeal.interception.rules import injectable_errors
 from ordeal.kafka import admin, codec, schema
-from ordeal.kafka.connection import Connection, Disconnected, header, offered_apis
+from ordeal.kafka.connection import Connection, Disconnected, offered_apis
 from ordeal.kafka.error_codes import Error, first_error
-from ordeal.kafka.primitives import ZERO_ID, Malformed
+from ordeal.kafka.primitives import ZERO_ID
 from ordeal.situations.clients.logs import batch_of
+from ordeal.trial import step_tests
 
 WAIT_S = 60
+CATALOG = injectable_errors()
+ERRORS = {row["api"]: row["definite"] + row["indefinite"] for row in CATALOG["apis"]}
 IN_SESSIONS = {  # these have tests of their own, which open a session
-    "Fetch": possible_errors.OF_FETCH_SESSION.split(),
-    "ShareAcknowledge": [one for one in possible_errors.names("ShareAcknowledge") if one not in possible_errors.OF_SHARE_SESSION],
+    "Fetch": CATALOG["of_fetch_session"],
+    "ShareAcknowledge": [one for one in ERRORS["ShareAcknowledge"] if one not in CATALOG["of_share_session"]],
 }
+OF_EVERY_VERSION = ("COORDINATOR_LOAD_IN_PROGRESS", "TOPIC_AUTHORIZATION_FAILED", "COORDINATOR_NOT_AVAILABLE", "GROUP_AUTHORIZATION_FAILED")
 NEEDED = {  # the fields without which a request cannot get the error
     ("FindCoordinator", "TRANSACTIONAL_ID_AUTHORIZATION_FAILED"): {"KeyType": 1},
     ("InitProducerId", "CLUSTER_AUTHORIZATION_FAILED"): {"TransactionalId": None},
@@ -54,8 +57,9 @@ def produce(connection, *topics, acks=-1):
     connection.send(api, 9, codec.encode(api.request, 9, {"Acks": acks, "TimeoutMs": 30_000, "TopicData": data}))
 
 
-def end_of(broker, topic):
-    response = call(broker, "ListOffsets", 1, {"ReplicaId": -1, "Topics": [{"Name": topic, "Partitions": [{"Timestamp": -1}]}]})
+def end_of(broker, topic, partition=0):
+    wanted = {"Name": topic, "Partitions": [{"PartitionIndex": partition, "Timestamp": -1}]}
+    response = call(broker, "ListOffsets", 1, {"ReplicaId": -1, "Topics": [wanted]})
     return response["Topics"][0]["Partitions"][0]["Offset"]
 
 
@@ -76,14 +80,14 @@ def filled(fields, topic_id):
     return request | {name: -1 for name in ("Acks", "ShareSessionEpoch") if name in request}
 
 
-@pytest.mark.parametrize("name", possible_errors.BY_API)
+@pytest.mark.parametrize("name", ERRORS)
 def test_every_error_and_every_version_gets_a_valid_response(broker, name):
-    api, errors = schema.find(name), " ".join(possible_errors.BY_API[name]).split()
-    errors = [error for error in errors if error not in IN_SESSIONS.get(name, ())]
+    api, errors = schema.find(name), [error for error in ERRORS[name] if error not in IN_SESSIONS.get(name, ())]
+    of_every_version = next(error for error in OF_EVERY_VERSION if error in errors)
     offered = offered_apis(lambda: socket.create_connection(admin.endpoints(broker.bootstrap)[0]), "it")[api.key]
     versions = [one for one in api.versions if one in offered and (name != "AddPartitionsToTxn" or one < 4)]
     request = filled(api.request.fields, call(broker, "Metadata", 12, {"Topics": [{"Name": "a"}]})["Topics"][0]["TopicId"])
-    for version, error in {*itertools.product(versions, errors[:1]), *itertools.product(versions[-1:], errors)}:
+    for version, error in {*itertools.product(versions, [of_every_version]), *itertools.product(versions[-1:], errors)}:
         expected = "COORDINATOR_NOT_AVAILABLE" if name == "TxnOffsetCommit" and version < 2 else error
         with broker.fail(name, error):
             assert first_error(call(broker, name, version, request | NEEDED.get((name, error), {}))) == Error[expected], version
@@ -153,7 +157,7 @@ def test_the_abort_of_an_open_transaction_counts_as_an_applied_init(broker):
     until(lambda: end_of(broker, "a") == 2, WAIT_S, "the marker is written")
 
 
-@pytest.mark.parametrize(("name", "error"), possible_errors.OBSOLETE)
+@pytest.mark.parametrize(("name", "error"), [(row["api"], row["error"]) for row in CATALOG["obsolete"]])
 def test_an_error_of_earlier_brokers_is_injected_with_a_warning(broker, name, error):
     request = filled(schema.find(name).request.fields, ZERO_ID)
     with pytest.warns(UserWarning, match=f"never returns {error} for {name}"), broker.fail(name, error):
@@ -199,6 +203,24 @@ def test_a_held_request_outlives_its_client(broker, applied):
         fault.wait()
         assert end_of(broker, "a") == int(applied)
     until(lambda: end_of(broker, "a") == 1, WAIT_S, "the record is written")
+
+
+def test_a_dropped_request_never_arrives(broker):
+    with connect(broker) as connection, pytest.raises(Disconnected):
+        with broker.drop("Produce") as fault:
+            produce(connection, "a")
+            fault.wait()
+        connection.receive(WAIT_S)
+    assert end_of(broker, "a") == 0
+
+
+def test_the_printed_test_of_each_step_injects_a_fault_and_waits_for_it(broker, monkeypatch):
+    monkeypatch.setattr(Fault, "wait", functools.partialmethod(Fault.wait, timeout=0))
+    for api, failure in (kind for kind in steps.KINDS if kind[0]):
+        step = step_tests.step_named(f"stage:{api}:{failure}" + ":a" * (api == "Produce"))
+        exec("\n".join(step_tests.for_pytest(step)[1:]), defined := {})
+        with pytest.raises(FaultNotFired, match=rf"\({api}.*{step.error}.*{step.subject}\) fired 0 of 1 times"):
+            next(value for name, value in defined.items() if name.startswith("test_"))(broker)
 
 
 def test_a_delay_ends_by_itself_and_releases_no_other_request(broker):
@@ -248,19 +270,50 @@ def test_a_malformed_request_reaches_the_broker(broker):
         assert write(broker) == KafkaError.MSG_SIZE_TOO_LARGE
 
 
-@pytest.mark.parametrize("name", possible_errors.BY_API)
-def test_a_corrupt_request_is_either_malformed_or_can_be_refused(name):
-    api, chance, refused = schema.find(name), random.Random(name), 0
-    errors = [Error[one] for one in " ".join(possible_errors.BY_API[name]).split()]
-    for version in chance.choices(api.versions, k=150):
-        body = bytearray(codec.encode(api.request, version, filled(api.request.fields, ZERO_ID)))
-        body[(at := chance.randrange(len(body))) : at + chance.choice((1, 4))] = chance.choice((b"\0", b"\1", b"\xff" * 4, b"\1\x09\0"))
-        with contextlib.suppress(Malformed):
-            request = Request(bytes(4) + header(api, version, 1, (api.key, version)) + body)
-            if possible_errors.is_possible(error := chance.choice(errors), request):
-                response = request.encode_response({} if name in NAMED_IN_RESPONSE else Refusal(request, error, bool).added_to({}))
-                refused += bool(request.decode_response(response))
-    assert refused
+def test_a_fault_of_one_partition_spares_the_others_of_its_request(broker):
+    broker.create_topics({"c": 3})
+    data = [{"Name": "c", "PartitionData": [{"Index": number, "Records": batch_of({"k": "v"})} for number in range(3)]}]
+    with broker.fail("Produce", "MESSAGE_TOO_LARGE", topic="c", partition=1):
+        [topic] = call(broker, "Produce", 9, {"Acks": -1, "TimeoutMs": 30_000, "TopicData": data})["Responses"]
+    assert {row["Index"]: row["ErrorCode"] for row in topic["PartitionResponses"]} == {0: 0, 1: Error.MESSAGE_TOO_LARGE, 2: 0}
+    assert [end_of(broker, "c", number) for number in range(3)] == [1, 0, 1]
+
+
+@pytest.mark.parametrize(
+    ("api", "matching", "field"),
+    [("Heartbeat", "group", "GroupId"), ("EndTxn", "transactional_id", "TransactionalId"), ("FindCoordinator", "group", "Key")],
+)
+def test_a_fault_selects_a_group_or_a_transactional_id(broker, api, matching, field):
+    with broker.hold(api, **{matching: "wanted"}) as fault, connect(broker) as connection:
+        call(broker, api, 1, {field: "other"})
+        with pytest.raises(FaultNotFired, match="a request for other"):
+            fault.wait(timeout=0)
+        connection.send(schema.find(api), 1, codec.encode(schema.find(api).request, 1, {field: "wanted"}))
+        assert [request[field] for request in fault.wait().requests] == ["wanted"]
+
+
+@pytest.mark.parametrize("api", ["OFFSET_COMMIT", "OffsetCommitRequest"])
+def test_an_api_can_be_spelled_as_in_java(broker, api):
+    request = {"GroupId": "g", "Topics": [{"Name": "a", "Partitions": [{}]}]}
+    with broker.fail(api, "REBALANCE_IN_PROGRESS"):
+        assert first_error(call(broker, "OffsetCommit", 8, request)) == Error.REBALANCE_IN_PROGRESS
+
+
+def test_a_topic_that_is_created_after_the_fault_is_selected_by_its_id(broker):
+    with broker.fail("Produce", "MESSAGE_TOO_LARGE", topic="later"):
+        broker.create_topics({"later": 1})
+        topic_id = call(broker, "Metadata", 12, {"Topics": [{"Name": "later"}]})["Topics"][0]["TopicId"]
+        request = filled(schema.find("Produce").request.fields, topic_id)
+        assert first_error(call(broker, "Produce", 13, request)) == Error.MESSAGE_TOO_LARGE
+
+
+def test_a_fault_retains_a_large_request_after_its_broker_has_stopped(built):
+    with Broker(topics={"a": 1}) as broker:
+        written, unused = broker.expect("Produce"), broker.hold("EndTxn")
+        write(broker, value := os.urandom(900_000))
+    assert written.wait().fired == 1 and value.hex() in written.requests[0]["TopicData"][0]["PartitionData"][0]["Records"]
+    with pytest.raises(FaultNotFired):
+        unused.end()
 
 
 def test_impossible_faults_are_rejected(broker):
@@ -270,6 +323,11 @@ def test_impossible_faults_are_rejected(broker):
         "possible errors: .*MESSAGE_TOO_LARGE": lambda: broker.fail("Produce", "REBALANCE_IN_PROGRESS"),
         "has not applied": lambda: broker.fail("Produce", "MESSAGE_TOO_LARGE", applied=True),
         "names no topic": lambda: broker.hold("EndTxn", topic="a"),
+        "names no group": lambda: broker.hold("Produce", group="g"),
+        "names no partition": lambda: broker.hold("Heartbeat", partition=0),
+        "names no transactional_id": lambda: broker.hold("Fetch", transactional_id="t"),
+        "cannot be negative": lambda: broker.hold("Produce", partition=-1),
+        "not valid": lambda: broker.delay("Produce", math.nan),
         "times cannot": lambda: broker.hold("EndTxn", times=0),
         "no node 0": lambda: broker.kill(0),
         "no link": lambda: broker.isolate(1),

@@ -3,6 +3,7 @@
 import contextlib
 import json
 import os
+import resource
 import signal
 import socket
 import subprocess
@@ -14,6 +15,7 @@ from harness import command, environment, ordeal, processes_of, told, until
 
 from ordeal import Broker, OrdealError
 from ordeal.bench import abilities
+from ordeal.kafka import admin
 from ordeal.throwaway.container import unknown_variables
 
 
@@ -50,6 +52,39 @@ def test_a_broker_that_dies_is_a_failure_and_not_healthy(tmp_path):
         os.kill(ready["pids"][0], signal.SIGKILL)
         assert child.wait(30) == 3 and "broker 1 exited with signal 9" in child.stderr.read()
     assert ordeal(tmp_path, *health).returncode == 3 and not list(tmp_path.iterdir())
+
+
+def test_a_node_that_is_killed_from_outside_does_not_end_the_others_but_one_that_crashes_does():
+    with started("--nodes", "3") as (child, ready):
+        os.kill(ready["pids"][0], signal.SIGKILL)
+        assert "broker 1 exited with signal 9; the other nodes keep running" in child.stderr.readline()
+        assert admin.call(admin.endpoints(ready["bootstrap"])[1], "ApiVersions", 0, {})["ApiKeys"]
+        os.kill(ready["pids"][1], signal.SIGABRT)
+        assert child.wait(30) == 3 and "broker 2 exited with signal 6" in child.stderr.read()
+
+
+def test_the_nodes_and_their_data_end_with_a_supervisor_that_is_killed(tmp_path):
+    with Broker(2) as broker:
+        os.kill(int(Path(f"/proc/{broker.pids[0]}/stat").read_text().split()[3]), signal.SIGKILL)
+        until(lambda: not processes_of(tmp_path), 30, "the nodes have exited")
+        with pytest.raises(OrdealError, match="does not respond"):
+            broker.kill(1)
+    assert not list(tmp_path.iterdir())
+
+
+def test_a_request_that_is_too_large_is_reported_on_standard_error():
+    with started("--set", "socket.request.max.bytes=1000") as (child, ready):
+        with pytest.raises(OrdealError):
+            admin.call(admin.endpoints(ready["bootstrap"])[0], "Heartbeat", 0, {"GroupId": "g" * 2000})
+        assert "limit 1000" in child.stderr.readline()
+
+
+def test_a_lack_of_files_is_reported_on_standard_error():
+    with started() as (child, ready), contextlib.ExitStack() as connections:
+        resource.prlimit(ready["pids"][0], resource.RLIMIT_NOFILE, (64, 64))
+        for _ in range(64):
+            connections.enter_context(socket.create_connection(admin.endpoints(ready["bootstrap"])[0]))
+        assert "Too many open files" in child.stderr.readline()
 
 
 @pytest.mark.parametrize(

@@ -82,6 +82,7 @@ def test_a_commit_after_a_rejected_write_is_found_with_its_step_and_its_cause(tm
     command = apps.changed(tmp_path, "loop.py", IGNORING)
     output = run(tmp_path, 1, "--app-expect", "1", command=command, steps=["Produce:permanent-error", "OffsetCommit:kill-before"])
     assert "Cause: the broker rejected a write" in output and "add --app-steps Produce:permanent-error" in output
+    assert 'with ordeal_broker.fail("Produce", "TOPIC_AUTHORIZATION_FAILED") as fault:' in output
     duplicating, losing = verdict(tmp_path)["app_steps"]
     assert losing["violated"] and not duplicating["violated"] and "duplicated" in duplicating["outcome"]
     assert losing["description"] in (tmp_path / "latest" / "report.html").read_text()

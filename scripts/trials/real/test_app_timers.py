@@ -92,11 +92,11 @@ def test_a_transaction_is_abandoned_only_after_the_exit_and_the_session_of_its_o
 def test_an_error_of_a_member_or_a_producer_is_made_true(broker):
     with instance(broker, 200, 100) as (groups, sent, _):
         states, [member] = ImpliedStates(groups, sent, Logs(), ["a"], str), groups.describe("g").members
-        request = SimpleNamespace(body={"GroupId": "g", "MemberId": member.id, "TransactionalId": "t"})
+        request = {"GroupId": "g", "MemberId": member.id, "TransactionalId": "t"}
 
         def after(error):
             [rule] = map(states.added_to, rules_of({"api": "TxnOffsetCommit", "outcome": error}, ()))
-            assert not rule.on_match(request, None)
+            assert not (rule.on_match and rule.on_match(request, None))
             return member in groups.describe("g").members, bool(groups.open_transaction("t"))
 
         assert after("NOT_COORDINATOR") == (True, True)

@@ -104,6 +104,19 @@ def test_episodes_name_the_planted_violations(built, planted):
     assert outcomes(list(expected), planted) == expected
 
 
+def test_records_are_deleted_only_when_a_replica_that_was_behind_has_them(built):
+    with Broker(3) as broker, ThreadPoolExecutor(1) as pool:
+        brokers = admin.discover_brokers(admin.endpoints(broker.bootstrap))
+        with contextlib.closing(Cluster(brokers, socket.create_connection, time_scale=2)) as cluster:
+            (log,) = logs(Episode(cluster, "behind", 1), settings={})
+            follower = 1 + broker.leader(log.at.topic) % 3
+            with broker.isolate(follower), cluster.failing(follower):
+                waiting = pool.submit(log.await_replicas, log.fill())
+                broker.expect("Fetch").wait(10, 120)
+                assert not waiting.done()
+            waiting.result(120)
+
+
 def probe_output(cluster, situations, settings, lines=60):
     with subprocess.Popen(probes.command(cluster, situations, settings, True, 1), stdout=subprocess.PIPE) as process:
         rows = [json.loads(process.stdout.readline()) for _ in range(lines)]

@@ -7,10 +7,13 @@
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
   </properties>
+  <repositories>
+    <repository><id>ordeal</id><url>${ordeal.repository}</url></repository>
+  </repositories>
   <dependencies>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId><version>4.1.1</version></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><version>5.14.5</version></dependency>
-    <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId><version>2.11.0</version></dependency>
+    <dependency><groupId>ordeal</groupId><artifactId>ordeal-junit</artifactId><version>0.3.0</version><scope>test</scope></dependency>
   </dependencies>
   <build>
     <testSourceDirectory>.</testSourceDirectory>

@@ -1,24 +1,19 @@
-// Start `ordeal broker --nodes 3 --topic orders --control`, set BOOTSTRAP and CONTROL, and run `npm install-test`.
+// Run `./ordeal package` in a clone, and then `npm install-test CLONE/dist/ordeal-broker-*.tgz` in this directory.
 import assert from "node:assert/strict";
 import test from "node:test";
 import { Kafka } from "kafkajs";
-
-async function control(path, body = {}) {
-  const response = await fetch(process.env.CONTROL + path, { method: "POST", body: JSON.stringify(body) });
-  const result = await response.json();
-  assert(response.ok, result.error);
-  return result;
-}
+import { start } from "ordeal-broker";
 
 test("without idempotence, a lost response duplicates the record", async (t) => {
-  const producer = new Kafka({ brokers: process.env.BOOTSTRAP.split(",") }).producer();
+  const cluster = await start({ nodes: 3, topics: { orders: 1 } });
+  const producer = new Kafka({ brokers: cluster.brokers }).producer();
+  t.after(() => producer.disconnect().finally(() => cluster.stop()));
   await producer.connect();
-  t.after(() => producer.disconnect());
   const write = async () => Number((await producer.send({ topic: "orders", messages: [{ value: "order" }] }))[0].baseOffset);
 
   const first = await write();
-  const { id } = await control("/lose_response", { api: "Produce", topic: "orders" });
+  const fault = await cluster.loseResponse("Produce", { topic: "orders" });
   const second = await write();
-  await control(`/faults/${id}/end`); // fails if the fault has not fired
+  await fault.end(); // fails if the fault has not fired
   assert.equal(second, first + 2);
 });

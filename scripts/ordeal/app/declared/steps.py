@@ -58,9 +58,24 @@ OF_SERVICES = {
     "service-kill": "{service} is killed",
     "service-pause": "{service} is paused",
 }
-ERRORS = ("permanent-error", "lost-response", "retriable-error")
+TRANSIENT = ("lost-response", "retriable-error")
+ERRORS = ("permanent-error", *TRANSIENT)
 OF_READS = (*ERRORS, "pause-after", "kill-after", "delay")  # a read has no effect, so there is no difference before it
 OF_WRITES = (*OF_READS, "kill-before", "pause-before")
+# The outcome of app.request for each failure that is not an error, and whether the broker applies the request first.
+REQUEST_OUTCOMES = {
+    "kill-before": ("drop", False),
+    "kill-after": ("drop", True),
+    "kill-during": ("drop", False),
+    "sigterm-before": ("drop", False),
+    "restart-before": ("drop", False),
+    "pause-before": ("hold", False),
+    "pause-after": ("hold", True),
+    "delay": ("hold", False),
+    "timeout": ("hold", False),
+    "lost-response": ("lose_response", True),
+    "rebalance": ("lose_response", True),
+}
 WITHOUT_TRANSACTIONS = ("kill-during", "sigterm-before")  # the commit of a transaction waits for all of its writes
 
 
@@ -91,9 +106,9 @@ APIS = {
     "ShareGroupHeartbeat": Api(ERRORS, "NOT_COORDINATOR", _GROUP),
     "SyncGroup": Api(OF_WRITES, "REBALANCE_IN_PROGRESS", _GROUP, "rebalance"),
     "JoinGroup": Api(OF_WRITES, "COORDINATOR_NOT_AVAILABLE", _GROUP, "rebalance"),
-    "InitProducerId": Api(ERRORS, LOADING, trigger="restart"),
-    "FindCoordinator": Api(ERRORS, "COORDINATOR_NOT_AVAILABLE", trigger="restart"),
-    "Metadata": Api(ERRORS, "LEADER_NOT_AVAILABLE", trigger="restart"),
+    "InitProducerId": Api(TRANSIENT, LOADING, trigger="restart"),
+    "FindCoordinator": Api(TRANSIENT, "COORDINATOR_NOT_AVAILABLE", trigger="restart"),
+    "Metadata": Api(TRANSIENT, "LEADER_NOT_AVAILABLE", trigger="restart"),
 }
 KINDS = [(api, failure) for api in APIS for failure in OF_REQUESTS if failure in APIS[api].failures]
 KINDS += [("", failure) for failure in (*OF_INSTANCES, *OF_BROKERS, *OF_SERVICES, *OPTIONAL)]
@@ -121,6 +136,20 @@ class Step(NamedTuple):
         api = APIS.get(self.api, Api(()))
         errors = {"permanent-error": api.permanent, "invalid-record": "INVALID_RECORD", "too-large": "MESSAGE_TOO_LARGE"}
         return api.retriable if self.failure in ("retriable-error", "unavailable") else errors.get(self.failure, "")
+
+    @property
+    def outcome(self) -> str:
+        return REQUEST_OUTCOMES[self.failure][0] if self.failure in REQUEST_OUTCOMES else self.error
+
+    @property
+    def is_applied(self) -> bool:
+        """Whether the broker handles the request first. A late read must return an old result."""
+        is_late_read = self.failure == "delay" and "kill-before" not in APIS[self.api].failures
+        return is_late_read or (self.failure in REQUEST_OUTCOMES and REQUEST_OUTCOMES[self.failure][1])
+
+    @property
+    def affects_one_request(self) -> bool:
+        return self.failure in (*ERRORS, "kill-during")
 
     @property
     def description(self) -> str:
@@ -165,7 +194,7 @@ def of_stage(stage: str, apis: Collection[str], topics: Collection[str]) -> Iter
             continue
         if failure == "timeout" and "TxnOffsetCommit" not in apis:  # a checkpoint may depend on the commit of its transaction
             continue
-        if api in apis and failure in APIS[api].failures and (step.error or not failure.endswith("-error")):
+        if api in apis and failure in APIS[api].failures:
             is_split = api == "Produce" and failure in PER_TOPIC and len(topics) > 1
             yield from (step._replace(subject=topic) for topic in (sorted(topics) if is_split else [""]))
 

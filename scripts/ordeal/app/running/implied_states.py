@@ -8,8 +8,7 @@ from ordeal.app.logs import Logs, Partition
 from ordeal.app.running.deleted_inputs import Deletion
 from ordeal.app.running.groups import Groups
 from ordeal.app.running.sent_timeouts import SentTimeouts
-from ordeal.interception.faults import Rule
-from ordeal.interception.messages import Request
+from ordeal.interception.rules import Rule
 from ordeal.kafka import batches
 from ordeal.kafka.codec import Values
 from ordeal.kafka.error_codes import Error
@@ -31,13 +30,13 @@ class ImpliedStates:
         self.deletions: list[Deletion] = []
 
     def added_to(self, rule: Rule) -> Rule:
-        if rule.error in OF_MEMBERS or (rule.error == Error.REBALANCE_IN_PROGRESS and rule.api not in REJOINING):
+        if rule.code in OF_MEMBERS or (rule.code == Error.REBALANCE_IN_PROGRESS and rule.api not in REJOINING):
             return replace(rule, on_match=_reporting(self._remove_member))
-        if rule.error in OF_PRODUCERS or (rule.api, rule.error) == ("EndTxn", Error.INVALID_TXN_STATE):
+        if rule.code in OF_PRODUCERS or (rule.api, rule.code) == ("EndTxn", Error.INVALID_TXN_STATE):
             return replace(rule, on_match=_reporting(self._fence))
-        if rule.error == Error.TOPIC_ALREADY_EXISTS:
+        if rule.code == Error.TOPIC_ALREADY_EXISTS:
             return replace(rule, applied=True)
-        if rule.error == Error.OFFSET_OUT_OF_RANGE:
+        if rule.code == Error.OFFSET_OUT_OF_RANGE:
 
             def has_inputs(topic: str, row: Values) -> bool:
                 return topic in self._inputs and rule.topic in ("", topic) and len(to_bytes(row["Records"] or "")) >= HEADER_SIZE
@@ -45,15 +44,15 @@ class ImpliedStates:
             return replace(rule, selects=has_inputs, on_match=_reporting(lambda _, response: self._delete(response or {}, has_inputs)))
         return rule
 
-    def _remove_member(self, request: Request, _: Values | None) -> None:
-        for one in request.body.get("Groups", [request.body]):
+    def _remove_member(self, request: Values, _: Values | None) -> None:
+        for one in request.get("Groups", [request]):
             if member := one.get("MemberId"):
                 if not (group := self._groups.describe(one["GroupId"])):
                     raise NotReached("its coordinator was not available")
                 self._groups.remove(one["GroupId"], group.protocol, member)
 
-    def _fence(self, request: Request, _: Values | None) -> None:
-        name = request.body.get("TransactionalId") or request.body.get("V3AndBelowTransactionalId")
+    def _fence(self, request: Values, _: Values | None) -> None:
+        name = request.get("TransactionalId") or request.get("V3AndBelowTransactionalId")
         if producer := self._sent.producers.get(name or ""):
             self._groups.abort(str(name), producer.timeout_ms)
         elif name:
@@ -88,8 +87,8 @@ def _end_of_first_batch(records: bytes) -> int:
     return int(batches.HEAD.unpack_from(records)[0] + batches.BODY.unpack_from(records, batches.HEAD.size)[1] + 1)
 
 
-def _reporting(bring_about: Callable[[Request, Values | None], None]) -> Callable[[Request, Values | None], str]:
-    def on_match(request: Request, response: Values | None) -> str:
+def _reporting(bring_about: Callable[[Values, Values | None], None]) -> Callable[[Values, Values | None], str]:
+    def on_match(request: Values, response: Values | None) -> str:
         try:
             bring_about(request, response)
         except NotReached as reason:

@@ -33,20 +33,6 @@ SIGTERM_ATTEMPTS = 5  # to find a moment between two writes
 Provocation = Callable[[Callable[[], bool]], object]  # causes a request, and gets a function that reports whether one has met the fault
 # With more inputs, later writes of the same keys can overtake a retry, and an error of a read finds records in progress.
 WITH_BURST = (("Produce", "retriable-error"), ("Fetch", "permanent-error"))
-# The outcome of app.request for each failure that is not an error, and whether the broker applies the request first.
-REQUEST_OUTCOMES = {
-    "kill-before": ("drop", False),
-    "kill-after": ("drop", True),
-    "kill-during": ("drop", False),
-    "sigterm-before": ("drop", False),
-    "restart-before": ("drop", False),
-    "pause-before": ("hold", False),
-    "pause-after": ("hold", True),
-    "delay": ("hold", False),
-    "timeout": ("hold", False),
-    "lost-response": ("lose_response", True),
-    "rebalance": ("lose_response", True),
-}
 
 
 class StepFaults:
@@ -166,14 +152,12 @@ class StepFaults:
 
     def _of_request(self, step: Step) -> None:
         api = steps.APIS[step.api]
-        outcome, reply = REQUEST_OUTCOMES.get(step.failure, (step.error, False))
-        reply |= step.failure == "delay" and "kill-before" not in api.failures  # a late read must return an old result
+        outcome, reply = step.outcome, step.is_applied
         if reply and step.api == "Produce" and self._wire.acks == [0]:
             raise NotReached("with acks=0, there is no response")
         if step.failure == "unavailable" and self._wire.acks == [-1]:
             outcome = "NOT_ENOUGH_REPLICAS"  # librdkafka does not count its retries after a change of leader
-        is_single = step.failure in (*steps.ERRORS, "kill-during")
-        params = {"api": step.api, "outcome": outcome, "reply": reply, "topic": step.subject, "count": int(is_single)}
+        params = {"api": step.api, "outcome": outcome, "reply": reply, "topic": step.subject, "count": int(step.affects_one_request)}
         given = {key: value for key, value in params.items() if value} | {"timeout": f"{COMMAND_S}s"}
         provoke = functools.partial(self._provoke, api.trigger)
         if step.failure == "sigterm-before":

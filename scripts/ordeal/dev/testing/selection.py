@@ -22,7 +22,9 @@ RUNNER = "scripts/tests/test_runner.py"
 ELSEWHERE = {
     "scripts/ordeal": ("scripts/tests",),
     "scripts/ordeal/throwaway": ("scripts/trials/package/test_throwaway.py", "scripts/trials/package/test_node_faults.py"),
-    "scripts/ordeal/interception": ("scripts/trials/package/test_request_faults.py",),
+    "scripts/ordeal/interception": ("scripts/trials/real/test_app_faithful_faults.py",),
+    "testbroker": tuple(f"scripts/trials/package/test_{name}.py" for name in ("throwaway", "node_faults", "request_faults", "control")),
+    **dict.fromkeys(("testbroker/go", "testbroker/java", "testbroker/node"), ("scripts/trials/package/test_languages.py",)),
     "scripts/ordeal/package": ("scripts/trials/package/test_wheel.py",),
     "scripts/ordeal/api.py": ("scripts/trials/package/test_api.py",),
     "reports": ("scripts/tests/test_reports.py", "scripts/tests/browser"),

@@ -1,0 +1,1 @@
+ordeal_library(ordeal_testbroker ordeal_proxy ordeal_server ordeal_real)

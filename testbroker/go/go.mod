@@ -1,0 +1,3 @@
+module ordeal/testbroker
+
+go 1.19
