@@ -34,6 +34,10 @@ Cluster::Cluster(real::RealEnv& world, const Options& options, const Directory& 
 }
 
 env::Task<> Cluster::start() {
+  if (proxy_ && !options_.certificates.empty()) {
+    const json command{{"tls", options_.certificates}};
+    co_await proxy_->call(command);
+  }
   for (NodeId node = 1; node <= options_.nodes; ++node) co_await launch(node);
   for (NodeId node = 1; node <= options_.nodes; ++node) co_await await_ready(node);
   co_await load_credentials();
@@ -203,7 +207,7 @@ env::Task<> Cluster::reconnect(NodeId node) {
 
 Proxy& Cluster::proxy() {
   if (!proxy_) {
-    throw usage("this fault needs the message proxy (proxy=True), which does not support TLS",
+    throw usage("this fault needs the message proxy (proxy=True), which cannot use certificates of your own",
                 "see docs/guides/test-faults.md");
   }
   return *proxy_;

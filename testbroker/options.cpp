@@ -79,11 +79,12 @@ Options Options::parse(const json& given) {
   }
   if (given.contains("control")) options.control = parse_control(options.control_text);
   if (options.host.empty()) options.host = options.advertised.host == "::1" ? "::1" : kLoopback;
+  const bool has_own_certificates = std::ranges::any_of(options.settings, [](const auto& entry) {
+    return entry.first.contains("ssl.keystore") || entry.first.contains("ssl.truststore");
+  });
   // Only on IPv4 loopback can the proxy preserve the addresses of clients.
-  const bool is_encrypted =
-      std::ranges::any_of(options.settings, [](const auto& entry) { return entry.first.contains("ssl.keystore"); });
   options.uses_proxy =
-      arguments.flag("proxy", options.host == kLoopback || options.host == "localhost") && !is_encrypted;
+      arguments.flag("proxy", options.host == kLoopback || options.host == "localhost") && !has_own_certificates;
   return options;
 }
 

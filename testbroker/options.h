@@ -35,6 +35,7 @@ struct Options {
   Topics topics;
   Settings settings;
   bool uses_proxy = false;
+  std::string certificates;  // the directory of those that the parent has generated, if the listeners use TLS
   std::string control_text;  // as it was given; empty if only the parent process may use the control API
   Endpoint control{kLoopback, 0};
   std::string more_listeners;  // of a single node, in the form of Kafka's settings

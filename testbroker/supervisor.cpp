@@ -72,7 +72,9 @@ class Supervisor {
           {"localhost", kLoopback, reachable(addresses[0].client().outer.host), addresses[0].advertised.host});
       print_line({{"data", directory_->path()}, {"hosts", hosts}});
       const json given = read_line();
-      generated = requests::Arguments("the second line", given, {"settings"}).texts("settings");
+      const requests::Arguments arguments("the second line", given, {"settings", "certificates"});
+      generated = arguments.texts("settings");
+      options_.certificates = arguments.text("certificates", "");
     }
     cluster_ = std::make_unique<Cluster>(*world_, options_, *directory_, std::move(generated), std::move(addresses),
                                          std::move(proxy));

@@ -1,10 +1,11 @@
 # The test broker links only the message proxy, which needs neither FUSE nor YAML.
 set(of_proxy companion netlink netns process_tree loopback/admission loopback/links loopback/owners
-  messages/carrier messages/conversation messages/fetch_tap messages/interception messages/lane messages/rules messages/session)
+  messages/carrier messages/conversation messages/fetch_tap messages/interception messages/lane messages/rules messages/session
+  messages/tls)
 list(TRANSFORM of_proxy REPLACE ".+" "${CMAKE_CURRENT_SOURCE_DIR}/\\0.cpp")
 ordeal_batches(batches ordeal_proxy ${of_proxy})
 add_library(ordeal_proxy STATIC ${batches})
-target_link_libraries(ordeal_proxy PUBLIC ordeal_flags ordeal_requests)
+target_link_libraries(ordeal_proxy PUBLIC ordeal_flags ordeal_requests OpenSSL::SSL)
 
 ordeal_library(ordeal_nemesis_lib ordeal_proxy ordeal_scenario ordeal_wire ordeal_base nlohmann_json::nlohmann_json ${PC_fuse3_LINK_LIBRARIES}
   ROOMS messages kinds links disks clocks limits loopback WITHOUT ${of_proxy})

@@ -186,10 +186,9 @@ std::string text_of(ByteView bytes) {
   if (is_plain && !as_text(bytes).starts_with(kPrefix)) return std::string(as_text(bytes));
   std::string text(kPrefix);
   text.resize(kPrefix.size() + 2 * bytes.size());
-  char* next = text.data() + kPrefix.size();
-  for (const std::uint8_t byte : bytes) {
-    *next++ = kDigits[byte >> 4U];
-    *next++ = kDigits[byte & 15U];
+  for (std::size_t next = kPrefix.size(); const std::uint8_t byte : bytes) {
+    text[next++] = kDigits[byte >> 4U];
+    text[next++] = kDigits[byte & 15U];
   }
   return text;
 }

@@ -15,6 +15,7 @@
 #include "faults/real/messages/session.h"
 #include "faults/real/netns.h"
 #include "faults/real/switch.h"
+#include "faults/requests/failure.h"
 
 namespace ordeal::nemesis {
 
@@ -111,7 +112,8 @@ class Carrier {
       tap.emplace(tapped_, json{{"follower", name}, {"leader", door.node}, {"connection", number}});
     }
     const Session::Route route{.link = {name, door.node, door.listener_port()},
-                               .protocol = name == kHarness ? sim::Protocol::none : door.protocol};
+                               .protocol = name == kHarness ? sim::Protocol::none : door.protocol,
+                               .keys = name == kHarness ? nullptr : keys_.get()};
     sessions_.emplace(
         number, std::make_unique<Session>(std::move(client), std::move(broker), route, rules_, links_, std::move(tap)));
   }
@@ -181,6 +183,7 @@ class Carrier {
     };
     if (order.contains("add") || order.contains("report")) return interception_.execute(order, reply, at);
     if (order.contains("requests")) return reply(rules_.requests());
+    if (order.contains("tls")) return reply(load_keys(order["tls"]));
     if (order.contains("answer")) interception_.answer(order["answer"], at);
     if (order.contains("tap")) tap(order["tap"]);
     if (order.contains("attach")) attach(order["attach"]);
@@ -199,6 +202,16 @@ class Carrier {
       for (const auto& [number, session] : sessions_) session->conversation().disarm(order["disarm"], at);
     }
     reply(json::object());
+  }
+
+  json load_keys(const std::string& directory) {
+    ORDEAL_CHECK(!keys_, "sessions may refer to the keys");
+    try {
+      keys_ = std::make_unique<TlsKeys>(directory);
+      return json::object();
+    } catch (const std::runtime_error& error) {
+      return requests::Failure(requests::Blame::cluster, error.what()).to_json();
+    }
   }
 
   Conversation* conversation_of(std::uint64_t connection) {
@@ -225,6 +238,7 @@ class Carrier {
   LinkTable links_;
   Admission admission_;
   MessageRules rules_{[this](const json& what) { tell(control_, what); }};
+  std::unique_ptr<TlsKeys> keys_;
   std::ofstream tap_file_;
   TappedTopic tapped_;
   Interception interception_{rules_, [this](std::uint64_t connection) { return conversation_of(connection); },

@@ -26,6 +26,8 @@ pollfd Session::polled(Side side, Instant now) const {
   const End& own = end(side);
   if (is_half_open_) return {can_deliver(side) ? own.socket.get() : -1, POLLIN, 0};
   if (is_connecting_) return {side == Side::broker ? own.socket.get() : -1, POLLOUT, 0};
+  if (in_handshake_)
+    return side == *in_handshake_ ? pollfd{own.socket.get(), own.tls.awaited_event(), 0} : pollfd{-1, 0, 0};
   const bool has_output = can_deliver(other(side)) && !talk_.ready(side, now).empty();
   // Only a hang-up could be heard, and it would be reported again and again.
   if ((own.is_shut_down && talk_.has_ended(side)) || !(own.transit.accepts() || has_output)) return {-1, 0, 0};
@@ -39,9 +41,9 @@ void Session::advance(short client_events, short broker_events, Instant now) {
   }
   if (is_connecting_) {
     if (broker_events == 0) return;
-    is_connecting_ = false;
-    if (connect_error(end(Side::broker).socket) != 0) arrive(Side::broker, Transit::Kind::reset, {}, now);
+    connected(now);
   }
+  if (in_handshake_) return shake_hands();
   if (client_events != 0) read(Side::client, now);
   if (broker_events != 0) read(Side::broker, now);
   for (const Side side : kSides) {
@@ -50,6 +52,26 @@ void Session::advance(short client_events, short broker_events, Instant now) {
   }
   write(Side::broker, now);
   write(Side::client, now);
+}
+
+void Session::connected(Instant now) {
+  is_connecting_ = false;
+  if (connect_error(end(Side::broker).socket) != 0) return arrive(Side::broker, Transit::Kind::reset, {}, now);
+  if (route_.keys == nullptr) return;
+  end(Side::client).tls = route_.keys->accept(end(Side::client).socket.get());
+  in_handshake_ = Side::client;
+}
+
+void Session::shake_hands() {
+  while (in_handshake_) {
+    TlsSocket& socket = end(*in_handshake_).tls;
+    const TlsSocket::Handshake state = socket.shake_hands();
+    if (state == TlsSocket::Handshake::pending) return;
+    is_reset_ = state == TlsSocket::Handshake::failed;
+    if (is_reset_ || in_handshake_ == Side::broker) return in_handshake_.reset();
+    end(Side::broker).tls = route_.keys->connect(end(Side::broker).socket.get(), socket.peer());
+    in_handshake_ = Side::broker;
+  }
 }
 
 Instant Session::next(Instant now) const {
@@ -92,8 +114,9 @@ bool Session::reset(const std::set<PortCut>& links, bool both_ends) {
 void Session::read(Side side, Instant now) {
   static std::array<std::uint8_t, std::size_t{64} << 10U> buffer;
   const Fd& socket = end(side).socket;
+  TlsSocket& tls = end(side).tls;
   for (int round = 0; round < kRounds && socket && hears(side); ++round) {
-    const ssize_t got = ::recv(socket.get(), buffer.data(), buffer.size(), 0);
+    const ssize_t got = tls ? tls.receive(buffer) : ::recv(socket.get(), buffer.data(), buffer.size(), 0);
     if (got < 0 && would_wait()) return;
     if (got <= 0) return arrive(side, got < 0 ? Transit::Kind::reset : Transit::Kind::end, {}, now);
     arrive(side, Transit::Kind::bytes, ByteView(buffer).first(static_cast<std::size_t>(got)), now);
@@ -124,13 +147,15 @@ void Session::write(Side side, Instant now) {
   for (int round = 0; round < kRounds; ++round) {
     const ByteView ready = talk_.ready(side, now);
     if (ready.empty()) break;
-    const ssize_t put = ::send(receiver.socket.get(), ready.data(), ready.size(), MSG_NOSIGNAL);
+    const ssize_t put = receiver.tls ? receiver.tls.send(ready)
+                                     : ::send(receiver.socket.get(), ready.data(), ready.size(), MSG_NOSIGNAL);
     if (put < 0 && would_wait()) return;
     if (put < 0) return arrive(side, Transit::Kind::reset, {}, now);
     talk_.sent(side, static_cast<std::size_t>(put), now);
   }
   if (receiver.is_shut_down || !talk_.finished(side, now)) return;
   receiver.is_shut_down = true;
+  if (receiver.tls) receiver.tls.close_notify();
   if (::shutdown(receiver.socket.get(), SHUT_WR) != 0) arrive(side, Transit::Kind::reset, {}, now);
 }
 

@@ -10,6 +10,7 @@
 #include "faults/real/loopback/links.h"
 #include "faults/real/messages/conversation.h"
 #include "faults/real/messages/fetch_tap.h"
+#include "faults/real/messages/tls.h"
 
 namespace ordeal::nemesis {
 
@@ -20,6 +21,7 @@ class Session {
     sim::Protocol protocol = sim::Protocol::none;
     bool is_probe = false;  // it is not counted, and not reset
     bool has_delays = true;
+    const TlsKeys* keys = nullptr;  // if both ends use TLS
   };
   Session(Fd client, Fd broker, const Route& route, MessageRules& rules, LinkTable& links, std::optional<FetchTap> tap);
 
@@ -37,12 +39,15 @@ class Session {
     PortCut link;  // on which it sends
     Transit transit;
     bool is_shut_down = false;  // it has been sent everything
+    TlsSocket tls{};
   };
 
   End& end(Side side) { return ends_.at(side == Side::client ? 0 : 1); }
   [[nodiscard]] const End& end(Side side) const { return ends_.at(side == Side::client ? 0 : 1); }
   [[nodiscard]] bool hears(Side side) const { return talk_.hears(side) && end(side).transit.accepts(); }
   [[nodiscard]] bool can_deliver(Side from) const { return !links_.is_blocked(end(from).link); }
+  void connected(Instant now);
+  void shake_hands();
   void read(Side side, Instant now);
   void arrive(Side from, Transit::Kind kind, ByteView bytes, Instant now);
   void deliver(Side from, Transit::Kind kind, ByteView bytes, Instant now);
@@ -54,6 +59,7 @@ class Session {
   Conversation talk_;
   std::optional<FetchTap> tap_;
   bool is_connecting_ = true;
+  std::optional<Side> in_handshake_;  // the client comes first, because the broker must see its certificate
   bool is_half_open_ = false;
   bool is_reset_ = false;
 };

@@ -208,7 +208,7 @@ class Target:
 
     def unsupported(self) -> dict[str, str]:
         """The faults that cannot be injected, as in `impossible`."""
-        secured = {"net.message": "the message proxy does not support TLS or SASL"} if self.spec.security != "plaintext" else {}
+        secured = {"net.message": "it is not supported with --security"} if self.spec.security != "plaintext" else {}
         hosting = LOOPBACK if self.spec.testbed == LOOPBACK else self.hosting
         return ({} if hosting == "local" else catalog.unsupported(hosting)) | self.impossible | secured
 

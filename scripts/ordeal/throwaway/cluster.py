@@ -24,8 +24,8 @@ class Cluster:
     `tls` generates certificates, and `users` (passwords by name) enables SASL. With `acls`, only the first user has any rights at first.
     `librdkafka_config` and `java_config` have the settings with which a client connects.
 
-    `proxy` puts the message proxy in front of the nodes, unless they use TLS. By default it is used where it can preserve the addresses
-    of clients, which is on IPv4 loopback. `control`, as [ADDRESS:]PORT, opens the control API to other programs.
+    `proxy` puts the message proxy in front of the nodes. By default it is used without `tls`, where it can preserve the addresses of
+    clients, which is on IPv4 loopback. `control`, as [ADDRESS:]PORT, opens the control API to other programs.
     """
 
     def __init__(
@@ -61,7 +61,7 @@ class Cluster:
             "topics": dict(topics or {}),
             "settings": self._settings,
             "metrics_port": metrics_port,
-            "proxy": False if tls else proxy,
+            "proxy": bool(proxy) if tls else proxy,
             "control": control,
             "awaits_settings": bool(tls or users),
         }
@@ -107,7 +107,9 @@ class Cluster:
             facts = supervisor.exchange(self._options)
             self.folder = Path(facts["data"])
             if self._options["awaits_settings"]:
-                facts = supervisor.exchange({"settings": self._security_settings(facts["hosts"])})
+                settings = self._security_settings(facts["hosts"])
+                certificates = str(self.credentials.directory) if self._tls and self.credentials else ""
+                facts = supervisor.exchange({"settings": settings, "certificates": certificates})
         except BaseException:
             self.stop()
             raise

@@ -51,8 +51,8 @@ def _obstacle_of_steps(spec: Spec) -> str:
 def _obstacle_of_proxy(spec: Spec) -> str:
     if not (target := targets.find(spec.target)).controlled or target.hosting != "local":
         return f"--target {spec.target}"
-    if spec.security != "plaintext":
-        return f"--security {spec.security}"
+    if "tls.rotate" in spec.all_faults:
+        return "tls.rotate, because clients would see only the proxy's certificate"
     has_proxy = spec.testbed == LOOPBACK or "nftables translates addresses" in nemesis.capabilities()
     return "" if has_proxy else "this kernel, which lacks address translation"
 

@@ -4,7 +4,6 @@ import os
 import re
 import shutil
 import subprocess
-import tarfile
 import tempfile
 import zipfile
 from pathlib import Path
@@ -94,7 +93,7 @@ def test_the_printed_test_of_each_step_compiles(project, tmp_path):
 
 
 def test_each_package_has_the_licence_notices(packages, repository):
-    names = [tarfile.open(packages[kind]).getnames() for kind in ("go", "npm")]
+    names = [run("tar", "-tf", packages[kind]).splitlines() for kind in ("go", "npm")]
     names += [zipfile.ZipFile(jar).namelist() for jar in Path(repository).glob("ordeal/ordeal-broker-*/*/*.jar")]
     assert [any(re.search(r"licenses/rocksdb_", name) for name in some) for some in names] == [True] * 3
 

@@ -125,12 +125,6 @@ def test_a_fenced_producer_cannot_commit(broker):
         producer.commit_transaction(WAIT_S)
 
 
-@pytest.mark.parametrize("broker", [{"nodes": 1, "tls": True}], indirect=True)
-def test_faults_of_requests_are_rejected_with_tls(broker):
-    with pytest.raises(OrdealError, match="does not support TLS"):
-        broker.hold("Produce")
-
-
 @pytest.mark.parametrize("broker", [{"nodes": 1, "settings": {"max.connections.per.ip.overrides": "127.0.0.5:0"}}], indirect=True)
 def test_the_proxy_preserves_the_address_of_a_client(broker):
     def versions(source):

@@ -75,12 +75,23 @@ def test_every_client_uses_the_protocol(tmp_path, security, client, workload):
     passes(tmp_path, "--security", security, "--client", client, "--workload", workload, "--time", "20s", "--seed", "3")
 
 
-@pytest.mark.long
-def test_an_application_gets_the_settings(tmp_path):
+def secured_application(directory):
     file = "open(os.environ['ORDEAL_LIBRDKAFKA_PROPERTIES']).read().splitlines()"
     secured = f'**dict(line.split("=", 1) for line in {file}), "bootstrap.servers":'
-    command = apps.changed(tmp_path, "transactional.py", ('"bootstrap.servers":', secured))
-    apps.passes(tmp_path, command, "exactly-once", "--security", "sasl_ssl")
+    return apps.changed(directory, "transactional.py", ('"bootstrap.servers":', secured))
+
+
+@pytest.mark.long
+def test_an_application_gets_the_settings(tmp_path):
+    apps.passes(tmp_path, secured_application(tmp_path), "exactly-once", "--security", "sasl_ssl")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("security", ["ssl", "sasl_plaintext", "sasl_ssl"])
+def test_the_steps_of_an_application_reach_its_requests(tmp_path, security):
+    chosen = ("--app-steps", "EndTxn:lost-response,Produce:kill-before,leader-failover")
+    done = ordeal(tmp_path, "run", "--app", secured_application(tmp_path), "--promise", "exactly-once", "--security", security, *chosen)
+    assert done.returncode == 0 and "3 of 3 steps" in done.stdout, told(done)
 
 
 @pytest.mark.long
@@ -166,11 +177,8 @@ def test_a_certificate_that_the_brokers_do_not_load_gives_no_pass(tmp_path):
 
 @pytest.mark.long
 def test_an_application_gets_tokens_from_the_token_endpoint(tmp_path):
-    file = "open(os.environ['ORDEAL_LIBRDKAFKA_PROPERTIES']).read().splitlines()"
-    secured = f'**dict(line.split("=", 1) for line in {file}), "bootstrap.servers":'
-    command = apps.changed(tmp_path, "transactional.py", ('"bootstrap.servers":', secured))
     steps = [{"id": "token", "when": "2s", "do": "token.expire", "hold": "1s", "required": True}, *apps.HALFWAY[:2]]
-    apps.passes(tmp_path, command, "exactly-once", steps=steps, time="30s")
+    apps.passes(tmp_path, secured_application(tmp_path), "exactly-once", steps=steps, time="30s")
 
 
 @pytest.mark.long

@@ -129,6 +129,8 @@ class AppPhases:
 
     def prepare(self) -> None:
         self.instances.credentials = self._target.workload_credentials  # the target has generated them by now
+        if self.wire:
+            self.wire.credentials = self._target.credentials
         s = self.spec
         self.instances.prepare()
         for text in shared_network.warnings(self.app, self.instances.template()) if self._shares_network else ():

@@ -18,6 +18,7 @@ from ordeal.app.running.groups import Groups
 from ordeal.app.running.implied_states import ImpliedStates
 from ordeal.app.running.sent_timeouts import SentTimeouts
 from ordeal.arguments import seconds_of
+from ordeal.credentials import Credentials
 from ordeal.errors import OrdealError, meant, usage
 from ordeal.injection.delegate import Fault, Injector, Missed
 from ordeal.interception import rules
@@ -52,6 +53,7 @@ class Wire(Injector):
 
     def __init__(self, instances: Iterable[int]):
         self._instances = instances
+        self.credentials: Credentials | None = None  # of the brokers
         self.armed: dict[str, dict[Rule, ActiveRule]] = {}  # by the id of the fault
         self._hit_inputs: dict[str, list[int]] = {}
         self._cancelled: set[str] = set()
@@ -70,6 +72,8 @@ class Wire(Injector):
             listener.settimeout(RESPONSE_S)
             nemesis.call("proxy.attach", path=listener.getsockname())
             self._proxy = self._resources.enter_context(contextlib.closing(Proxy(listener.accept()[0])))
+        if self.credentials and self.credentials.client.tls:
+            self._proxy.call(tls=str(self.credentials.directory))
         self._samples = {
             (instance, api): self._proxy.add(Rule("expect", api, (host_of(instance),), times=rules.REQUESTS_MAX, applied=False))
             for instance in self._instances
