@@ -290,7 +290,7 @@ def test_any_key_can_be_set_on_the_command_line(tmp_path):
 
 def test_only_a_default_rate_adapts_and_only_default_faults_reach_the_services(tmp_path):
     section = "{command: a, services: {cache: 'localhost:25', db: {command: b, port: 1}}}"
-    spec = spec_of(tmp_path, section, "--security", "ssl")  # the plan is then `app`
+    spec = spec_of(tmp_path, section, "--app-oracle", "baseline")  # the plan is then `app`
     assert spec.app["adaptive_rate"] and [step["on"] for step in json.loads(spec.plan_text)["steps"]][-1] == "c202"
     spec = spec_of(tmp_path, section + "\nsteps: []", "--rate", "5")
     assert not spec.app["adaptive_rate"] and not spec.faults

@@ -32,7 +32,8 @@ def test_each_step_has_a_name_that_selects_it_and_an_error_that_a_broker_can_ret
         ("", "app-steps", False),
         ("--time 20s", "app-steps", True),
         ("--plan app-steps", "app-steps", False),
-        *((one, "app", False) for one in ("--plan app", "--security ssl", "--app-oracle baseline", "--max-unavailable 9s")),
+        ("--security ssl", "app-steps", False),
+        *((one, "app", False) for one in ("--plan app", "--app-oracle baseline", "--max-unavailable 9s")),
     ],
 )
 def test_steps_are_the_default_where_they_apply(arguments, plan, repeats):
@@ -54,7 +55,7 @@ REQUEST = "{command: a}\nsteps: [{do: app.request, on: app, hold: 1s, params: {%
         ("{command: a}", "--app-steps Produce:kil-before", "Produce:kill-before"),
         ("{command: a}", "--app-steps Fetch:kill-before", "no step"),
         ("{command: a}", "--app-steps sigterm,", "no step ''"),
-        ("{command: a}", "--app-steps sigterm --security ssl", "--security ssl"),
+        ("{command: a}", "--app-steps sigterm --app-oracle baseline", "--app-oracle"),
         ("{command: a, steps: [kill]}\nsteps: []", "", "a plan that has `steps`"),
         ("{command: a, steps: []}", "", "app.steps: the list is empty"),
         ("{command: a, stages: {x: b}}", "", "can have neither"),

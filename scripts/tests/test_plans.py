@@ -60,7 +60,7 @@ def test_a_program_gets_its_texts_as_written_also_from_the_stored_plan(resolve):
     [
         ("app: {command: x}", (), "app-steps", 1),
         ("name: x", ("--app", "x"), "app-steps", 1),
-        ("name: x", ("--app", "x", "--security", "ssl"), "app", 1),
+        ("name: x", ("--app", "x", "--app-oracle", "baseline"), "app", 1),
         ("cluster: {nodes: 5}", (), "mixed", 2),
         ("min_faults: 4", (), "mixed", 4),
         ("name: x", ("--target", "external"), "clients", 2),

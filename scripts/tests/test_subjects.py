@@ -30,7 +30,7 @@ def subjects():
 @pytest.mark.parametrize(
     ("test", "included", "excluded"),
     [
-        ("real/test_hunt_on_brokers.py", "scripts/ordeal/hunt/ scripts/ordeal/situations/", "scripts/ordeal/bench/ faults/real/"),
+        ("real/test_hunt_on_brokers.py", "scripts/ordeal/hunt/ scripts/ordeal/situations/", "scripts/ordeal/bench/ checker/cycles/"),
         ("kafka/test_kafka_rediscovery.py", "scripts/ordeal/hunt/ scripts/ordeal/targets/kafka/", "broker/replica/"),
         ("real/test_pipelines.py", "workloads/eos/ workloads/adapter/java/", "scripts/ordeal/hunt/ scripts/ordeal/app/"),
         ("real/test_app_trials.py", "scripts/ordeal/app/ docs/examples/app/", "scripts/ordeal/targets/ssh/"),

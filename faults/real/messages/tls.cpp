@@ -1,6 +1,7 @@
 #include "faults/real/messages/tls.h"
 
 #include <fmt/format.h>
+#include <openssl/err.h>
 #include <poll.h>
 
 #include <algorithm>
@@ -13,13 +14,13 @@
 namespace ordeal::nemesis {
 namespace {
 
-namespace openssl = real::openssl;
+const char* tls_error() { return ERR_error_string(ERR_get_error(), nullptr); }
 
-openssl::Context tls_context(const std::filesystem::path& directory, const char* identity) {
-  openssl::Context context(SSL_CTX_new(TLS_method()));
-  ORDEAL_CHECK(context != nullptr, "{}", openssl::take_error());
+SslContext tls_context(const std::filesystem::path& directory, const char* identity) {
+  SslContext context(SSL_CTX_new(TLS_method()));
+  ORDEAL_CHECK(context != nullptr, "{}", tls_error());
   const auto require = [](bool is_loaded, const std::filesystem::path& file) {
-    if (!is_loaded) throw std::runtime_error(fmt::format("{}: {}", file.string(), openssl::take_error()));
+    if (!is_loaded) throw std::runtime_error(fmt::format("{}: {}", file.string(), tls_error()));
   };
   const std::filesystem::path authorities = directory / "ca.pem";
   require(SSL_CTX_load_verify_file(context.get(), authorities.c_str()) == 1, authorities);
@@ -37,8 +38,8 @@ openssl::Context tls_context(const std::filesystem::path& directory, const char*
 }
 
 TlsSocket tls_socket(SSL_CTX* context, int socket, void (*set_role)(SSL*)) {
-  openssl::Ssl ssl(SSL_new(context));
-  ORDEAL_CHECK(ssl && SSL_set_fd(ssl.get(), socket) == 1, "{}", openssl::take_error());
+  Ssl ssl(SSL_new(context));
+  ORDEAL_CHECK(ssl && SSL_set_fd(ssl.get(), socket) == 1, "{}", tls_error());
   set_role(ssl.get());
   return TlsSocket(std::move(ssl));
 }

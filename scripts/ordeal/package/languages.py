@@ -11,8 +11,6 @@ import zipfile
 from collections.abc import Mapping
 from pathlib import Path
 
-import jinja2
-
 from ordeal import __version__, paths
 from ordeal.errors import OrdealError
 from ordeal.package.debian import run
@@ -98,6 +96,8 @@ def _install(repository: Path, artifact: str, jars: Mapping[str, Files], depende
     directory = repository / "ordeal" / artifact / __version__
     directory.mkdir(parents=True, exist_ok=True)
     files = {f"{suffix}.jar": _zipped(content) for suffix, content in jars.items()}
+    import jinja2  # `package --help` must work without it
+
     files[".pom"] = jinja2.Template(POM).render(artifact=artifact, version=__version__, dependencies=dependencies).encode()
     for suffix, data in files.items():
         (directory / f"{artifact}-{__version__}{suffix}").write_bytes(data)

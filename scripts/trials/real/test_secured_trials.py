@@ -128,7 +128,7 @@ def test_faults_on_single_messages_are_rejected_by_name(tmp_path):
     step = {"when": "1s", "do": "net.message", "params": {"api": "Produce", "action": "drop"}, "hold": "1s", "required": True}
     (tmp_path / "plan.yaml").write_text(json.dumps({"steps": [step]}))
     done = ordeal(tmp_path, "run", "--security", "ssl", "--plan", str(tmp_path / "plan.yaml"))
-    assert done.returncode == 64 and "net.message" in done.stderr and "TLS" in done.stderr, told(done)
+    assert done.returncode == 64 and "net.message" in done.stderr and "--security" in done.stderr, told(done)
 
 
 @pytest.mark.long
