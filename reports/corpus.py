@@ -14,7 +14,8 @@ from .simulation import facts_of, write
 
 GROUPS = {"A": "Replication and leader epochs", "B": "Idempotent producer", "C": "Transactions", "D": "Consumer groups and offsets",
           "E": "Storage and durability", "F": "Metadata, Raft and controller", "G": "Clients",
-          "H": "Consumer groups (KIP-848)", "I": "Share groups (KIP-932)", "J": "Authorization"}
+          "H": "Consumer groups (KIP-848)", "I": "Share groups (KIP-932)", "J": "Authorization",
+          "K": "Streams groups (KIP-1071)"}
 CAUGHT, MISSED = "caught", "MISSED"
 CHIPS = {CAUGHT: "held", MISSED: "violated", "needs feature": "unknown", "not applicable": "allowed"}
 # Rows of docs/corpus.json keep what the page there shows; folders and reports are of one machine.
@@ -142,7 +143,7 @@ def markdown(record: dict) -> str:
     """docs/evidence/known-bugs.md."""
     rows = record["bugs"]
     out = ["# Known bugs", "", "<!-- Written by `./ordeal corpus --record` from docs/corpus.json. -->", "",
-           "Ordeal is tested against bugs that were reported in Apache Kafka, its clients and related systems. Each bug is reimplemented as a "
+           "Ordeal is tested against bugs that were reported in Apache Kafka, its clients and related systems, or that break a rule of a KIP. Each bug is reimplemented as a "
            "*mutation* of one decision in Ordeal's broker or native client, and has a [scenario](../formats/scenario.md) that triggers it.", "",
            f"With these scripted scenarios, {headline(rows)}. "
            "Without a script, [default trials](default-trials.md) and [searches](simulation.md#searching-for-known-bugs) find fewer.", "",

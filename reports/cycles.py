@@ -1,6 +1,6 @@
-"""The page about a history of transactions: each anomaly as a ring of transactions, with one sentence for each of its edges.
+"""The page about a history's named anomalies. A cycle is a ring of transactions, with one sentence for each of its edges.
 
-Draws what the checker found (`ordeal-check --model list-append|kafka --json`) and computes nothing itself.
+Draws what the checker found (`ordeal-check --model M --json`) and computes nothing itself.
 """
 
 import math
@@ -13,6 +13,8 @@ from .operations import skipped_facts
 from .simulation import write
 
 NODE = (92, 34)  # of a transaction in the picture
+COUNTS = {"transactions": "transactions", "committed": "committed", "failed": "failed", "unanswered": "unknown outcome", "dependencies": "dependencies",
+          "operations": "operations", "ok": "succeeded", "fail": "failed", "info": "unknown outcome"}
 MEANING = {"ww": "wrote before the second wrote", "wr": "wrote what the second read", "rw": "read before the second wrote",
            "process": "came earlier in the same process", "realtime": "completed before the second was invoked"}
 
@@ -22,20 +24,25 @@ def render(page: Path, found: dict, history: str, command: str) -> Path:
     for anomaly in found["anomalies"]:
         for witness in anomaly["witnesses"]:
             witness["ring"] = ring(witness.get("steps") or [])
-    tiles = [(number(counts["transactions"]), "transactions", f"{counts['committed']:,} committed, {counts['unanswered']:,} with unknown outcome"),
-             (number(counts["dependencies"]), "dependencies", "between pairs of transactions"),
-             (number(len(broken)), "anomalies that the profile forbids", f"{len(found['anomalies']) - len(broken)} more are allowed")]
+    if "operations" in counts:
+        size = plural(counts["operations"], "operation")
+        tiles = [(number(counts["operations"]), "operations", f"{counts['ok']:,} succeeded, {counts['info']:,} with unknown outcome")]
+    else:
+        size = plural(counts["transactions"], "transaction")
+        tiles = [(number(counts["transactions"]), "transactions", f"{counts['committed']:,} committed, {counts['unanswered']:,} with unknown outcome"),
+                 (number(counts["dependencies"]), "dependencies", "between pairs of transactions")]
+    tiles.append((number(len(broken)), "anomalies that the profile forbids", f"{len(found['anomalies']) - len(broken)} more are allowed"))
     used = sorted({s["relation"] for a in found["anomalies"] for w in a["witnesses"] for s in w.get("steps") or []}, key=list(MEANING).index)
     return write(page, "cycles.html.j2", name=history, kind=found["verdict"], word=VERDICT_WORDS.get(found["verdict"], "UNKNOWN"), sentence=found["sentence"],
-                 command=command, configuration=[f"profile {found['profile']}", plural(counts["transactions"], "transaction")], tiles=tiles,
+                 command=command, configuration=[*([f"model {found['model']}"] if "model" in found else []), f"profile {found['profile']}", size], tiles=tiles,
                  anomalies=found["anomalies"], meaning=[(r, MEANING[r]) for r in used], facts=facts_of(found) + skipped_facts(found),
                  sections=[(f"anomaly-{i}", a["name"]) for i, a in enumerate(found["anomalies"], 1)])
 
 
 def facts_of(found: dict) -> list[tuple[str, list[tuple[str, str]]]]:
     counts, checker = found["counts"], found.get("checker") or {}
-    history = [(name.replace("unanswered", "unknown outcome"), f"{counts[name]:,}") for name in ("transactions", "committed", "failed", "unanswered", "dependencies") if name in counts]
-    search = [("windows with a backward dependency", f"{counts.get('windows', 0):,}"), ("transactions in the largest window", f"{counts.get('largest_window', 0):,}")]
+    history = [(label, f"{counts[name]:,}") for name, label in COUNTS.items() if name in counts]
+    search = [("windows with a backward dependency", f"{counts['windows']:,}"), ("transactions in the largest window", f"{counts['largest_window']:,}")] if counts.get("windows") else []
     return [("History", history), ("Search", search + [(words, f"{checker[key]:.3f} s") for key, words in (("load_s", "history loaded in"), ("check_s", "checked in")) if key in checker])]
 
 

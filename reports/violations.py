@@ -109,7 +109,7 @@ def faults(run: Run, violation: Row) -> Faults:
 def _describe(run: Run, fault: Row) -> str:
     target = fault.get("resolved") or fault.get("targets")
     until = f" to {run.moment(fault['heal_ns'])}" if (fault.get("heal_ns") or 0) > fault["begin_ns"] else ""
-    what = f"{words_of(target)}: " * bool(target) + kind_words(fault.get("kind", ""))
+    what = (f"{words_of(target)}: " if target else "") + kind_words(fault.get("kind", ""))
     return f"{run.moment(fault['begin_ns'])}{until}, {what} (fault {fault.get('id')})"
 
 

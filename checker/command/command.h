@@ -7,7 +7,7 @@ namespace ordeal::command {
 int judge_trial(int argc, char** argv);
 int judge_operations(int argc, char** argv);
 int watch(int argc, char** argv);          // --watch FOLDER [--promised=PROPERTY,...]
-// --figures [--quick] [--write=FOLDER] [--only-written], or one part alone: --transactions, --live, --curves, --recorded=FOLDER, --log=OPERATIONS
+// --figures [--quick] [--write=FOLDER] [--only-written], or one part alone: --transactions, --model-case=N, --live, --curves, --recorded=FOLDER, --log=OPERATIONS
 int print_figures(int argc, char** argv);
 
 }  // namespace ordeal::command

@@ -1,11 +1,15 @@
 #include "checker/command/history_files.h"
 
+#include <fmt/format.h>
+
 #include <filesystem>
 #include <fstream>
 #include <memory>
+#include <nlohmann/json.hpp>
 #include <sstream>
 #include <utility>
 
+#include "broker/base/json.h"
 #include "checker/formats/history.h"
 #include "checker/formats/input.h"
 #include "workloads/history/export.h"
@@ -32,12 +36,22 @@ Result<history::FileView> binary_view(const std::string& name, std::string bytes
   return view;
 }
 
-Result<history::History> import_text(const std::string& name, std::string text) {
+// A trial's history has one object per line, whose time is "t" and whose process is "p".
+bool is_json_of_operations(std::string_view text) {
+  text.remove_prefix(text.find_first_of("[{"));
+  if (text.starts_with('[')) return true;
+  const nlohmann::json first = try_json(text.substr(0, text.find('\n')));
+  const auto has = [&](const char* field) {
+    return first.is_object() ? first.contains(field)
+                             : text.substr(0, text.find('}')).contains(fmt::format("\"{}\"", field));
+  };
+  return !has("t") && (has("process") || (has("type") && !has("p") && !has("topic")));
+}
+
+Result<history::History> import_text(const std::string& name, std::string text,
+                                     const std::function<Error(std::string_view)>& operations) {
   const auto format = formats::format_by_content(text);
-  const std::string_view first_event = std::string_view(text).substr(0, text.find('}'));
-  const bool names_process = first_event.contains("\"process\"") && !first_event.contains("\"t\"");
-  if (format && (*format != formats::Format::jsonl || names_process))
-    return fail(Errc::refused, name + " is a history of operations and needs --model, for example --model register");
+  if (format && (*format != formats::Format::jsonl || is_json_of_operations(text))) return fail(operations(text));
   if (!format && name.ends_with(".ohist")) return fail(Errc::corrupt, name + " at byte 0: not a history file");
   std::istringstream in(std::move(text));
   return history::import_jsonl(in, name);
@@ -45,7 +59,8 @@ Result<history::History> import_text(const std::string& name, std::string text) 
 
 }  // namespace
 
-Result<history::History> load_history_files(const std::vector<std::string>& paths) {
+Result<history::History> load_history_files(const std::vector<std::string>& paths,
+                                            const std::function<Error(std::string_view)>& operations) {
   std::vector<history::FileView> files;
   for (const std::string& path : paths) {
     Result<history::FileView> view;
@@ -58,7 +73,7 @@ Result<history::History> load_history_files(const std::vector<std::string>& path
       if (formats::is_binary_history(*bytes))
         view = binary_view(name, std::move(*bytes));
       else if (paths.size() == 1)
-        return import_text(name, std::move(*bytes));
+        return import_text(name, std::move(*bytes), operations);
       else
         return fail(Errc::corrupt, name + " at byte 0: not a history file; JSON lines are read one file at a time");
     }

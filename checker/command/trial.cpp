@@ -11,6 +11,7 @@
 #include "broker/base/printable.h"
 #include "checker/command/command.h"
 #include "checker/command/history_files.h"
+#include "checker/command/judge_program.h"
 #include "checker/command/output.h"
 #include "checker/evidence/harness_events.h"
 #include "checker/evidence/run_folder.h"
@@ -36,7 +37,7 @@ constexpr const char* kHelp = R"(ordeal-check: check a recorded history for viol
   ordeal-check RUNDIR                   check a trial, and write verdict.json and aggregates.json to RUNDIR
   ordeal-check FILE.ohist ...           check history files without a run directory
   ordeal-check FILE.jsonl               check an imported history (JSON lines; also gzip, a pipe, or -)
-  ordeal-check --model M FILE           check any history of operations (see ordeal-check --model help)
+  ordeal-check [--model M] FILE         check any history of operations (see ordeal-check --model help)
   ordeal-check --properties             list the checked properties as a Markdown table
   ordeal-check --allowances             list the kinds of allowance as a Markdown table
   ordeal-check --bench N                benchmark the checker on a generated history of N operations
@@ -116,6 +117,17 @@ int parse_trial(int argc, char** argv, TrialArguments& out) {
   return -1;
 }
 
+// Returns only if the history cannot be checked as one of operations.
+Error check_operations(const TrialArguments& arguments, std::string_view text) {
+  const std::string& path = arguments.inputs.front();
+  if (!arguments.promise.empty() || !arguments.out.empty() || !arguments.settings.empty() || arguments.cluster_only)
+    return {Errc::refused, path + " is a history of operations, to which the options of trials do not apply"};
+  std::vector<std::string> options{"--model=auto", fmt::format("--witnesses={}", arguments.witnesses), fmt::format("--threads={}", arguments.threads)};
+  if (arguments.json) options.emplace_back("--json");
+  if (!arguments.export_path.empty()) options.push_back("--export=" + arguments.export_path);
+  return command::run_judge_on(path, text, std::move(options));
+}
+
 Result<history::History> load(const TrialArguments& arguments) {
   const std::string& first = arguments.inputs.front();
   if (std::filesystem::is_directory(first)) {
@@ -124,7 +136,7 @@ Result<history::History> load(const TrialArguments& arguments) {
     return history::read_folder(std::filesystem::exists(first + "/history") ? first + "/history" : first);
   }
   ORDEAL_TRY(command::must_not_overwrite(arguments.export_path, first));
-  return command::load_history_files(arguments.inputs);
+  return command::load_history_files(arguments.inputs, [&](std::string_view text) { return check_operations(arguments, text); });
 }
 
 bool has_application(const std::string& run) { return std::filesystem::exists(run + "/app/workload.json"); }

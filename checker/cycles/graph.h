@@ -19,6 +19,9 @@ class Graph {
   // Up to `direct` appends that nobody read are written out for each reader; more go through helpers.
   explicit Graph(std::uint32_t direct = 8) : direct_(direct) {}
 
+  // A graph of `txns` transactions with exactly these edges.
+  Graph(std::uint32_t txns, std::vector<Edge> edges) : direct_(0), txns_(txns), nodes_(txns), loose_(std::move(edges)) { seal(); }
+
   // Reusable: windows are many and small. `all_sessions` false leaves out process edges that real time says as well,
   // which is enough to see whether there is any cycle.
   void load(const Order& order, Window window, Relations wanted, bool all_sessions = true);

@@ -88,16 +88,11 @@ class Judge {
     auto values = std::async(policy, [&] { return look_at_values(order_, choices_.max_witnesses); });
     if (txns_.model == Model::log) cycles(kWr, true);
     cycles(kData, txns_.model != Model::log);
-    for (auto& [name, sighting] : values.get()) {
-      const bool allowed = !profile_.forbids(name) || sighting.excused == sighting.count;
-      const bool undecided = !allowed && sighting.excused + sighting.undecided == sighting.count;
-      report_.anomalies.push_back({name, allowed, undecided, sighting.count, std::move(sighting.witnesses)});
-    }
-    checker::sort_stably(report_.anomalies, [](const Anomaly& anomaly) {
-      // A record that is gone says more than who passed over it.
-      return std::tuple(anomaly.allowed, anomaly.undecided, anomaly.name != "lost-write");
-    });
-    conclude();
+    add_anomalies(report_, values.get());
+    if (at_fault_.empty())
+      conclude(report_, untested(), choices_.doubt);
+    else
+      report_.sentence = at_fault_;
     return std::move(report_);
   }
 
@@ -138,34 +133,12 @@ class Judge {
                       anomaly.name, wrong);
   }
 
-  void conclude() {
-    const auto violations = std::ranges::count_if(
-        report_.anomalies, [](const Anomaly& anomaly) { return !anomaly.allowed && !anomaly.undecided; });
-    const auto undecided = std::ranges::find(report_.anomalies, true, &Anomaly::undecided);
-    if (!at_fault_.empty()) {
-      report_.ruling = Ruling::unknown;
-      report_.sentence = at_fault_;
-    } else if (violations > 0) {
-      const Anomaly& worst = report_.anomalies.front();
-      report_.ruling = Ruling::violated;
-      report_.sentence = fmt::format("not {}: {}{}", profile_.name, worst.name,
-                                     violations > 1 ? fmt::format(" and {} more", violations - 1) : "");
-    } else if (undecided != report_.anomalies.end()) {
-      report_.sentence = fmt::format("no violation was confirmed, but {} {} undecided", undecided->name,
-                                     undecided->count > 1 ? fmt::format("({} times) is", undecided->count) : "is");
-    } else if (report_.committed == 0) {
-      report_.sentence = "no transaction is known to have committed, so nothing was tested";
-    } else if (report_.dependencies == 0 && (txns_.model != Model::log || txns_.offsets.empty())) {
-      report_.sentence = "no transaction read or changed what another one wrote, so nothing was tested";
-    } else if (std::ranges::all_of(txns_.mops, [](Mop mop) { return mop.did() != Did::read && mop.did() != Did::saw; })) {
-      report_.sentence = txns_.model == Model::log ? "no poll returned a record, so nothing was tested"
-                                                   : "no committed transaction read anything, so nothing was tested";
-    } else if (!choices_.doubt.empty()) {
-      report_.sentence = "no anomaly was found, but " + choices_.doubt;
-    } else {
-      report_.ruling = Ruling::holds;
-      report_.sentence = fmt::format("the history is consistent with {} ({})", profile_.name, profile_.title);
-    }
+  std::string_view untested() const {
+    if (report_.committed == 0) return "no transaction is known to have committed";
+    if (report_.dependencies == 0 && (txns_.model != Model::log || txns_.offsets.empty()))
+      return "no transaction read or changed what another one wrote";
+    if (std::ranges::any_of(txns_.mops, [](Mop mop) { return mop.did() == Did::read || mop.did() == Did::saw; })) return "";
+    return txns_.model == Model::log ? "no poll returned a record" : "no committed transaction read anything";
   }
 
   const Transactions& txns_;
@@ -177,6 +150,42 @@ class Judge {
 };
 
 }  // namespace
+
+void add_anomalies(Report& report, Sightings sightings) {
+  for (auto& [name, sighting] : sightings) {
+    const bool allowed = !report.profile->forbids(name) || sighting.excused == sighting.count;
+    const bool undecided = !allowed && sighting.excused + sighting.undecided == sighting.count;
+    report.anomalies.push_back({name, allowed, undecided, sighting.count, std::move(sighting.witnesses)});
+  }
+  checker::sort_stably(report.anomalies, [](const Anomaly& anomaly) {
+    // A record that is gone says more than who passed over it.
+    return std::tuple(anomaly.allowed, anomaly.undecided, anomaly.name != "lost-write");
+  });
+}
+
+void conclude(Report& report, std::string_view untested, std::string_view doubt, std::string_view object) {
+  const auto violations = std::ranges::count_if(
+      report.anomalies, [](const Anomaly& anomaly) { return !anomaly.allowed && !anomaly.undecided; });
+  const auto undecided = std::ranges::find(report.anomalies, true, &Anomaly::undecided);
+  report.ruling = Ruling::unknown;
+  if (violations > 0) {
+    report.ruling = Ruling::violated;
+    report.sentence = fmt::format("{} {}: {}{}", object.empty() ? "not" : fmt::format("the {} violates the profile", object),
+                                  report.profile->name, report.anomalies.front().name,
+                                  violations > 1 ? fmt::format(" and {} more", violations - 1) : "");
+  } else if (undecided != report.anomalies.end()) {
+    report.sentence = fmt::format("no violation was confirmed, but {} {} undecided", undecided->name,
+                                  undecided->count > 1 ? fmt::format("({} times) is", undecided->count) : "is");
+  } else if (!untested.empty()) {
+    report.sentence = fmt::format("{}, so nothing was tested", untested);
+  } else if (!doubt.empty()) {
+    report.sentence = fmt::format("no anomaly was found, but {}", doubt);
+  } else {
+    report.ruling = Ruling::holds;
+    report.sentence = fmt::format("the {} {} ({})", object.empty() ? "history is consistent with" : fmt::format("{} satisfies the profile", object),
+                                  report.profile->name, report.profile->title);
+  }
+}
 
 Report judge(const Transactions& txns, const Profile& profile, const Choices& choices) {
   return Judge(txns, profile, choices).run();

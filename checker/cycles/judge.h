@@ -2,6 +2,7 @@
 // of each.
 #pragma once
 
+#include <functional>
 #include <nlohmann/json_fwd.hpp>
 
 #include "checker/cycles/profiles.h"
@@ -36,6 +37,21 @@ struct Choices {
 
 Report judge(const Transactions& txns, const Profile& profile, const Choices& choices = {});
 
+// Adds the sightings as anomalies of the report's profile, and sorts all anomalies.
+void add_anomalies(Report& report, Sightings sightings);
+// Sets the ruling and the sentence. `untested`: why the history could not have shown a violation; empty if it could.
+// `object`: what was checked, such as "set", unless the profile is an isolation level.
+void conclude(Report& report, std::string_view untested, std::string_view doubt, std::string_view object = "");
+
+// How a report renders what its witnesses cite by number: transactions, or the operations of another model.
+struct Subjects {
+  bool transactions = true;
+  std::function<std::string(std::uint32_t)> name, key_name;
+  std::function<std::string(std::uint32_t, const std::vector<Proof>&)> describe;
+  std::function<std::int64_t(std::uint32_t, bool invocation)> clock;  // as Transactions::clock()
+};
+nlohmann::json to_json(const Report& report, const Subjects& subjects);
+std::string to_text(const Report& report, const Subjects& subjects);
 nlohmann::json to_json(const Report& report, const Transactions& txns);
 std::string to_text(const Report& report, const Transactions& txns);
 

@@ -1,5 +1,7 @@
 #include "checker/cycles/profiles.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 namespace ordeal::cycles {
@@ -73,6 +75,16 @@ const std::vector<Profile>& profiles() {
 const Profile* find_profile(std::string_view name) {
   const auto found = std::ranges::find(profiles(), name, &Profile::name);
   return found == profiles().end() ? nullptr : &*found;
+}
+
+Result<const Profile*> choose_profile(const std::vector<Profile>& among, std::string_view name, std::string_view model, Model kind) {
+  std::string names;
+  for (const Profile& profile : among) {
+    if (profile.model != kind) continue;
+    if (profile.name == name) return &profile;
+    names += (names.empty() ? "" : ", ") + profile.name;
+  }
+  return fail(Errc::invalid_argument, fmt::format("'{}' is not a profile of the model {}; choose one of: {}", name, model, names));
 }
 
 }  // namespace ordeal::cycles

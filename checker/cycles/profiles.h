@@ -28,5 +28,7 @@ struct Profile {
 
 const std::vector<Profile>& profiles();
 const Profile* find_profile(std::string_view name);  // nullptr: there is none of that name
+// Returns the profile of that name among those of `kind`, or an error that lists them for the model `model`.
+Result<const Profile*> choose_profile(const std::vector<Profile>& among, std::string_view name, std::string_view model, Model kind = Model::list_append);
 
 }  // namespace ordeal::cycles

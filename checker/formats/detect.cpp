@@ -1,5 +1,8 @@
 // Determines the format of a history from its content, and from its name where the content does not decide.
+#include <fmt/ranges.h>
+
 #include <algorithm>
+#include <filesystem>
 #include <optional>
 
 #include "checker/formats/events.h"
@@ -41,6 +44,20 @@ std::optional<Format> format_by_content(std::string_view text) {
   if (has_log_event(text)) return Format::log;
   if (begins_like_edn(text)) return Format::edn;
   return std::nullopt;
+}
+
+Result<std::string> history_in(const std::string& directory) {
+  constexpr std::string_view kNames[] = {"history.edn", "history.jsonl", "history.json", "history.txt", "jepsen.log"};
+  std::error_code missing;
+  for (const std::string_view name : kNames)
+    for (const std::string_view suffix : {"", ".gz"})
+      if (const auto path = std::filesystem::path(directory) / fmt::format("{}{}", name, suffix);
+          std::filesystem::is_regular_file(path, missing))
+        return path.string();
+  const bool binary = std::filesystem::exists(std::filesystem::path(directory) / "test.jepsen", missing);
+  return fail(Errc::invalid_argument,
+              fmt::format("the directory {} contains none of {}{}", directory, fmt::join(kNames, ", "),
+                          binary ? "; Jepsen's binary test.jepsen is not supported" : ""));
 }
 
 Format format_by_name(std::string_view path) {

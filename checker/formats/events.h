@@ -21,7 +21,7 @@ struct Event {
   bool has_key = false, has_value = false;
   bool fractional_time = false;
   bool may_be_truncated = false;  // the text ends within this line, and nothing shows that the line is complete
-  bool moved = false, every_key = false;  // as in Operation
+  bool moved = false, every_key = false, final = false;  // as in Operation
   std::size_t at = 0;  // byte in the text
 };
 
@@ -38,7 +38,7 @@ std::string lower_case(std::string_view text);
 Event::Type type_named(std::string_view name);  // in any letter case
 
 enum class Field : std::uint8_t {
-  type, f, process, value, key, time, every_key, error, rebalance_log, seek_to_beginning, moved, unknown
+  type, f, process, value, key, time, every_key, error, rebalance_log, seek_to_beginning, moved, final, unknown
 };
 // Looks up a field in any letter case. The name of an unknown one is recorded in the event.
 Field field_of(Event& event, std::string_view name);

@@ -120,6 +120,31 @@ TEST_CASE("edn: damage is refused with its place") {
   CHECK(problem("{:type :invoke :process 0 :f :read}", Format::edn, "order=times").find("this event has no time") != std::string::npos);
 }
 
+TEST_CASE("events without a process are paired where their order and values suffice") {
+  const History history = edn("{:type :invoke :f :read} {:type :invoke :f :write :value 1} {:type :invoke :f :write :value 2}"
+                              "{:type :info :f :start} {:type :ok :f :write :value 2} {:type :info :f :write :value 1} {:type :ok :f :read :value 2}");
+  REQUIRE(history.operations.size() == 3);
+  CHECK(history.unnamed_processes);
+  CHECK(history.ignored == 1);
+  CHECK(history.operations[0].result == Value::integer(2));
+  CHECK(history.operations[1].outcome == Outcome::info);
+  CHECK(history.operations[2].ret < history.operations[0].ret);
+  CHECK(edn("{:type :ok :f :add :value 1} {:type :info :f :add :value 2} {:type :ok :f :read :value 1 :final? true}").operations.at(2).final);
+  CHECK(problem("{:type :invoke :f :read}\n{:type :invoke :f :read}\n{:type :ok :f :read :value 1}") ==
+        "h:3:1: this event has no process, and could complete the operation in line 1 or 2");
+  CHECK(problem("{:type :invoke :f :read}\n{:type :ok :f :write}") == "h:2:1: this event has no process and completes no open operation");
+  CHECK(problem("{:type :invoke :f :read :process 0}\n{:type :ok :f :read}") == "h:2:1: this event has no process");
+  CHECK(problem("{:type :invoke :f :read}\n{:type :ok :f :read :process 0}") == "h:2:1: this event has a process, but the first operation has none");
+}
+
+TEST_CASE("the semantics of Porcupine use line order only if no event has a time") {
+  const std::string untimed = "{:type :invoke :process 0 :f :read}\n", timed = "{:type :invoke :process 1 :f :read :time 5}\n";
+  CHECK(problem(untimed, Format::edn, "porcupine") == "read");
+  CHECK(problem(untimed, Format::edn, "porcupine,order=times").contains("this event has no time"));
+  CHECK(problem(timed + untimed, Format::edn, "porcupine").starts_with("h:2:1: this event has no time"));
+  CHECK(problem(untimed + timed, Format::edn, "porcupine").starts_with("h:2:1: this event has a time"));
+}
+
 TEST_CASE("json lines: the same events") {
   const auto history = read("h.jsonl", R"({"type":"invoke","process":"a","f":"cas","key":"x","value":[1,2],"time":5}
 {"type":"invoke","process":0,"f":"poll","value":null}

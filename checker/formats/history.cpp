@@ -10,6 +10,7 @@
 #include "checker/evidence/sort.h"
 #include "checker/formats/events.h"
 #include "checker/formats/input.h"
+#include "checker/formats/unnamed.h"
 
 namespace ordeal::formats {
 namespace {
@@ -23,22 +24,22 @@ bool is_transaction(const Value& value) {
 
 // Functions whose value is a result alone.
 bool is_query(std::string_view function) {
-  constexpr std::string_view kQueries[] = {"read", "get", "fetch", "dequeue", "drain", "end", "tail", "list-end"};
+  constexpr std::string_view kQueries[] = {"read", "get", "fetch", "dequeue", "drain", "end", "tail", "list-end", "generate"};
   return std::ranges::count(kQueries, function) > 0;
 }
 
 // Whether a model would check this event. A nemesis has other functions.
 bool is_client_function(const Event& event) {
   constexpr std::string_view kOthers[] = {"write",  "put",     "commit", "cas",  "acquire", "release", "lock",
-                                          "unlock", "enqueue", "append", "send", "poll",    "txn"};
+                                          "unlock", "enqueue", "append", "send", "poll",    "txn",     "add",
+                                          "broadcast", "transfer"};
   return is_query(event.function) || std::ranges::count(kOthers, event.function) > 0 || (event.function.empty() && is_transaction(event.value));
 }
 
-// Some writers have only floating-point numbers. As a process or a key, 2.0 is 2.
+// As a process or a key, 2.0 is 2.
 Value whole_if_possible(Value value) {
-  if (value.real_number() == nullptr) return value;
-  const double real = *value.real_number();
-  return std::abs(real) <= 0x1p53 && real == std::trunc(real) ? Value::integer(static_cast<std::int64_t>(real)) : std::move(value);
+  const auto whole = value.real_number() != nullptr ? whole_number(value) : std::nullopt;
+  return whole ? Value::integer(*whole) : std::move(value);
 }
 
 class Pairing {
@@ -59,6 +60,7 @@ class Pairing {
       return into_.skipped.add("lines that are not events", line_), true;
     }
     if (event.process.is_named("nemesis")) return ignore("nemesis events");
+    if (!settle_process(event, in)) return false;
     if (event.process.is_nil()) return ignore("info events without a process");
     if (event.process.number() != nullptr && *event.process.number() < 0 && !is_client_function(event) && !is_open(event))
       return ignore("events of negative processes");
@@ -67,6 +69,12 @@ class Pairing {
     const bool is_note = into_.completions_only ? !is_client_function(event) : open == open_.end();
     if (event.type == Event::Type::info && is_note) return ignore("info events without an invocation");
     for (const std::string& field : event.unknown_fields) into_.skipped.add(fmt::format("unknown field \"{:.40}\"", printable(field)), line_);
+    if (into_.operations.empty() && semantics_.times_optional && event.time_ns < 0) {
+      semantics_.order = Semantics::Order::lines;
+      into_.order_from_lines = true;
+    }
+    if (into_.order_from_lines && event.time_ns >= 0)
+      return in.complain(event.at, "this event has a time, but the first one has none; add it, or choose order=lines");
     if (semantics_.order == Semantics::Order::times && event.time_ns < 0)
       return in.complain(event.at, "this event has no time, but order=times needs one in every line");
     if (semantics_.order == Semantics::Order::times && event.fractional_time)
@@ -113,6 +121,17 @@ class Pairing {
     discarded_ = line_begin_;
   }
 
+  // The first operation decides whether the history names its processes. A mixture would hide a missing field.
+  bool settle_process(Event& event, Cursor& in) {
+    const bool unnamed = event.process.is_nil(), info = event.type == Event::Type::info;
+    if (into_.operations.empty() && (!info || (into_.completions_only && is_client_function(event)))) into_.unnamed_processes = unnamed;
+    if (!into_.unnamed_processes) return !unnamed || info || in.complain(event.at, "this event has no process");
+    if (!unnamed) return in.complain(event.at, "this event has a process, but the first operation has none");
+    if (into_.completions_only) return event.process = Value::integer(std::ssize(into_.operations)), true;
+    began_with_completion_ = into_.operations.empty() && event.type != Event::Type::invoke && !info;
+    return unnamed_.assign(event, into_.operations, in);
+  }
+
   bool ignore(std::string_view what) {
     ++into_.ignored;
     into_.skipped.add(what, line_);
@@ -156,6 +175,7 @@ class Pairing {
     operation.key = std::move(event.key);
     operation.every_key = event.every_key;
     operation.moved = event.moved;
+    operation.final = event.final;
     operation.has_argument = event.has_value;
     operation.argument = std::move(event.value);
     operation.line = line_;
@@ -175,6 +195,7 @@ class Pairing {
     operation.ret = operation.outcome == Outcome::info ? kNever : when;
     operation.ret_ns = event.time_ns;
     operation.moved = operation.moved || event.moved;
+    operation.final = operation.final || event.final;
     if (event.may_be_truncated && (is_query(operation.function) || !(event.value == operation.argument))) into_.truncated_line = line_;
     operation.has_result = event.has_value;
     operation.end_line = line_;
@@ -185,7 +206,8 @@ class Pairing {
 
   History& into_;
   const std::string_view text_;
-  const Semantics semantics_;
+  Semantics semantics_;
+  UnnamedProcesses unnamed_;
   std::string* const disposable_;  // owns the text; null if that must be preserved
   std::unordered_map<std::int64_t, std::size_t> open_;  // by process: its operation
   std::unordered_map<std::string, std::int64_t> names_;
@@ -293,7 +315,7 @@ bool says_yes(const Value& value) {
 
 // In the order of Field.
 constexpr std::string_view kEventFields[] = {"type",      "f",     "process",       "value",              "key",  "time",
-                                             "every-key", "error", "rebalance-log", "seek-to-beginning?", "moved"};
+                                             "every-key", "error", "rebalance-log", "seek-to-beginning?", "moved", "final?"};
 
 bool same_name(std::string_view given, std::string_view lower) {
   return std::ranges::equal(given, lower, [](char a, char b) { return (a >= 'A' && a <= 'Z' ? a - 'A' + 'a' : a) == b; });
@@ -324,6 +346,10 @@ Status require_argument(const History& history, const Operation& operation) {
 
 Status require_result(const History& history, const Operation& operation) {
   return operation.has_result || operation.outcome != Outcome::ok ? Status{} : missing_value(history, operation, operation.end_line);
+}
+
+std::unexpected<Error> invalid_value(const History& history, const Operation& operation, std::string_view rule, const Value& value) {
+  return fail(Errc::corrupt, fmt::format("{}:{}: {}, not {}", history.name, operation.line, rule, brief_edn(value)));
 }
 
 std::string lower_case(std::string_view text) {
@@ -390,6 +416,8 @@ bool set_field(Event& event, Field field, Value&& value, std::size_t at, Cursor&
     event.fractional_time = real && *value.real_number() != std::trunc(*value.real_number());
   } else if (field == Field::rebalance_log || field == Field::seek_to_beginning || field == Field::moved) {
     event.moved = event.moved || says_yes(value);
+  } else if (field == Field::final) {
+    event.final = says_yes(value);
   } else if (field == Field::every_key) {
     event.every_key = says_yes(value);
   } else if (field == Field::error) {
@@ -403,7 +431,6 @@ bool finish(Event& event, Cursor& in) {
   event.process = whole_if_possible(std::move(event.process));
   if (event.type == Event::Type::invoke && event.function.empty() && is_transaction(event.value)) event.function = "txn";
   if (event.type == Event::Type::invoke && event.function.empty()) return in.complain(event.at, "this invocation has no f, its function");
-  if (event.type != Event::Type::info && event.process.is_nil()) return in.complain(event.at, "this event has no process");
   return true;
 }
 

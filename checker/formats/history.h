@@ -39,6 +39,7 @@ struct Operation {
   Outcome outcome = Outcome::info;
   bool every_key = false;  // the history has keys, and this concerns all of them
   bool moved = false;      // of a log's consumer: something else than its reads moved its position meanwhile
+  bool final = false;      // a read that the test made after the system had recovered
   bool has_argument = true, has_result = true;  // false: that event has no value field, which is not the same as nil
   std::uint32_t line = 0;      // of the invocation, from 1
   std::uint32_t end_line = 0;  // of the completion
@@ -49,6 +50,7 @@ struct Semantics {
   enum class Keys : std::uint8_t { automatic, none, tuples };
 
   Order order = Order::lines;        // what says that one operation ended before another began
+  bool times_optional = false;       // with order=times: a history without any time is in line order
   Keys keys = Keys::automatic;       // whether values are [key value], as jepsen.independent has them
   // What a read that returned nil says: there was nothing, or (anything) nobody knows. by_model: of registers the latter.
   enum class NilReads : std::uint8_t { by_model, nil, anything };
@@ -67,6 +69,8 @@ struct History {
   Skipped skipped{};                     // those events, other lines and unknown fields
   // The file has no invocations. Each operation is assumed to begin when the previous one of its process ended.
   bool completions_only = false;
+  bool unnamed_processes = false;    // no event names a process, so each operation has its own
+  bool order_from_lines = false;     // Semantics::times_optional applied
   std::uint32_t truncated_line = 0;  // the last line, if it may be incomplete
 
   std::string process_name(std::int64_t process) const;
@@ -78,11 +82,16 @@ struct History {
 // Rejects an operation whose invocation or completion has no value field, by the line of that event.
 Status require_argument(const History& history, const Operation& operation);
 Status require_result(const History& history, const Operation& operation);
+// Returns a `corrupt` error with the place of the operation and the message "<rule>, not <value>".
+std::unexpected<Error> invalid_value(const History& history, const Operation& operation, std::string_view rule, const Value& value);
 
 enum class Format : std::uint8_t { jsonl, edn, log };  // log: lines of a Jepsen test's log, only read
 Result<Format> parse_format(std::string_view name);
 std::optional<Format> format_by_content(std::string_view text);
 Format format_by_name(std::string_view path);  // by its suffix in any letter case; JSON lines by default
+
+// Returns the history file in the directory of a Jepsen or Maelstrom test.
+Result<std::string> history_in(const std::string& directory);
 
 // Errors are `corrupt` and name file, line and column; an incomplete file is one. `name` is for them only.
 Result<History> read(std::string_view name, std::string_view text, Format format, const Semantics& semantics = {});

@@ -10,7 +10,7 @@ namespace ordeal::formats {
 
 const char* const kSemanticsHelp =
     "jepsen (events are in line order, and a register read of nil matches any value), knossos (every read of nil "
-    "matches any value), porcupine (events are in time order, nil is an ordinary value, and a failed cas did "
+    "matches any value), porcupine (events are in time order if they have times, nil is an ordinary value, and a failed cas did "
     "compare); or individual rules: order=lines|times, nil-reads=nil|anything, failed-cas=nothing|compared, "
     "keys=automatic|none|tuples";
 
@@ -26,9 +26,10 @@ Result<Semantics> parse_semantics(std::string_view text) {
     } else if (rule == "knossos") {
       out = {.nil_reads = Semantics::NilReads::anything};
     } else if (rule == "porcupine") {
-      out = {.order = Semantics::Order::times, .nil_reads = Semantics::NilReads::nil, .failed_cas_observed = true};
+      out = {.order = Semantics::Order::times, .times_optional = true, .nil_reads = Semantics::NilReads::nil, .failed_cas_observed = true};
     } else if (rule == "order=lines" || rule == "order=times") {
       out.order = rule.ends_with("times") ? Semantics::Order::times : Semantics::Order::lines;
+      out.times_optional = false;
     } else if (rule == "nil-reads=nil" || rule == "nil-reads=anything") {
       out.nil_reads = rule.ends_with("anything") ? Semantics::NilReads::anything : Semantics::NilReads::nil;
     } else if (rule == "failed-cas=nothing" || rule == "failed-cas=compared") {

@@ -153,6 +153,12 @@ std::string to_edn(const Value& value) {
   return out;
 }
 
+std::string brief_edn(const Value& value) {
+  constexpr std::size_t kHead = 40, kTail = 56;
+  const std::string text = to_edn(value);
+  return text.size() <= kHead + kTail + 5 ? text : text.substr(0, kHead) + " ... " + text.substr(text.size() - kTail);
+}
+
 std::string to_json(const Value& value) {
   std::string out;
   json(value, out);
@@ -166,6 +172,13 @@ Value key_named(std::string name) {
   const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), number);
   const bool whole = error == std::errc() && end == name.data() + name.size() && std::to_string(number) == name;
   return whole ? Value::integer(number) : Value::text(std::move(name));
+}
+
+std::optional<std::int64_t> whole_number(const Value& value) {
+  if (value.number() != nullptr) return *value.number();
+  const double* const real = value.real_number();
+  if (real != nullptr && std::abs(*real) <= 0x1p53 && *real == std::trunc(*real)) return static_cast<std::int64_t>(*real);
+  return std::nullopt;
 }
 
 bool put_in_order(Value& value) {

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -82,9 +83,13 @@ bool operator==(const Value& a, const Value& b);
 // As it would stand in a file, on one line. The EDN text is also the value's identity: equal values, equal texts.
 std::string to_edn(const Value& value);
 std::string to_json(const Value& value);  // words and characters become strings, sets lists
+std::string brief_edn(const Value& value);  // for messages: without the middle of a long text
 // The identity of a value that names something: 3, "3" and :3 are one, as JSON has only strings as names in an object.
 std::string key_text(const Value& value);
 Value key_named(std::string name);  // the whole number that it spells, or else the text
+
+// Some writers have only floating-point numbers, so 2.0 counts as 2.
+std::optional<std::int64_t> whole_number(const Value& value);
 
 // Sorts a set's items or a map's entries. False if one of them is there twice.
 bool put_in_order(Value& set_or_map);

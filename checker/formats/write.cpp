@@ -51,11 +51,12 @@ void write_line(const History& history, const Operation& operation, bool ends, F
     first = false;
   };
   field("type", Value::word(type_name(operation, ends)));
-  field("process", operation.process >= 0 ? Value::integer(operation.process) : Value::text(history.process_name(operation.process)));
+  if (!history.unnamed_processes) field("process", operation.process >= 0 ? Value::integer(operation.process) : Value::text(history.process_name(operation.process)));
   field("f", function_of(operation));
   if (!operation.key.is_nil()) field("key", operation.key);
   if (operation.every_key) field("every-key", Value::boolean(true));
   if (operation.moved) field("moved", Value::boolean(true));
+  if (operation.final) field("final?", Value::boolean(true));
   if (ends ? operation.has_result : operation.has_argument) field("value", ends ? operation.result : operation.argument);
   if (const auto ns = time_of(operation, ends); ns >= 0) field("time", Value::integer(ns));
   if (ends && !operation.error.is_nil()) field("error", operation.error);

@@ -21,8 +21,8 @@ struct Decided {
 };
 
 // `ops` by call, values below `values`.
-Decided decide(Kind kind, std::span<const Op> ops, std::uint32_t values, const Limits& limits = {});
+Decided decide(Type type, std::span<const Op> ops, std::uint32_t values, const Limits& limits = {});
 
-std::unique_ptr<Model> model_of(Kind kind);
+std::unique_ptr<Model> model_of(Type type, std::span<const Op> ops = {});  // a string needs the operations
 
 }  // namespace ordeal::linear

@@ -83,7 +83,7 @@ struct Tally {
     Answer answer = Answer::unknown;
     for (int turn = 0; turn < repeat && (turn == 0 || took[0] < 5); ++turn) {
       const double began = now();
-      answer = decide(Kind::reg, made.objects[0].ops, static_cast<std::uint32_t>(made.objects[0].values.size()), kLimits).finding.answer;
+      answer = decide(Kind::reg, made.objects[0].ops, made.objects[0].values, kLimits).finding.answer;
       took.push_back(now() - began);
     }
     const double middle = checker::median(took);

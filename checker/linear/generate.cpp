@@ -1,5 +1,7 @@
 #include "checker/linear/generate.h"
 
+#include "broker/base/check.h"
+
 #include <algorithm>
 
 namespace ordeal::linear {
@@ -59,6 +61,8 @@ class World {
       case Kind::mutex: return act_mutex(m);
       case Kind::queue:
       case Kind::fifo: return act_queue(m.operation, happens);
+      case Kind::string:
+      case Kind::registers: ORDEAL_CHECK(false, "checker/models/generate.h generates these");
     }
   }
 

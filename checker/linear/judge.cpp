@@ -31,20 +31,18 @@ void count_locks(Finding& found) {
 }
 
 Told tell(Kind kind, const Object& object, Finding found) {
-  found = shrink(kind, std::move(found));
+  const Type type{kind, &object.tables};
+  found = shrink(type, std::move(found));
   if (kind == Kind::mutex) count_locks(found);
   Told told;
-  told.opinion = try_every_order(kind, found.witness, found.starts_anywhere);
+  told.opinion = try_every_order(type, found.witness, found.starts_anywhere);
   told.violation = {.key = object.key, .why = found.why, .starts_anywhere = found.starts_anywhere};
   for (const Op& op : found.witness) {
     const auto original = std::ranges::find_if(object.ops, [&](const Op& o) { return o.id == op.id; });
     const bool was_cas = original->action == Action::cas && op.action == Action::write;
     told.violation.evidence.push_back({op.id, op.maybe, op.open() && !original->open(), was_cas});
   }
-  const std::unique_ptr<Model> model = model_of(kind);
-  SearchOptions options{.limits = {.configurations = 100'000, .seconds = 1}, .order = true};
-  if (found.starts_anywhere) options.starts = every_state(kind, found.witness);
-  const Searched searched = search(found.witness, *model, options);
+  const Searched searched = search_from(type, found.witness, found.starts_anywhere, {.limits = {.configurations = 100'000, .seconds = 1}, .order = true});
   if (searched.answer != Answer::violated) return told;
   for (const std::uint32_t at : searched.order) told.violation.order.push_back(found.witness[at].id);
   told.violation.blocked = found.witness[searched.blocked].id;
@@ -55,6 +53,7 @@ std::string name_of(const formats::Value& key) { return key.is_nil() ? "the hist
 
 std::string_view missing_observation(Kind kind) {
   if (kind == Kind::mutex) return "no lock was acquired and requested a second time";
+  if (kind == Kind::string || kind == Kind::registers) return "no read returned a value";
   return kind == Kind::reg ? "no read or compare-and-set succeeded" : "no dequeue or drain succeeded";
 }
 
@@ -114,7 +113,7 @@ std::vector<Decided> decide_all(const std::vector<Object>& objects, Kind kind, c
   std::atomic<std::size_t> next = 0;
   const auto work = [&] {
     for (std::size_t i = next++; i < objects.size(); i = next++)
-      decided[i] = decide(kind, objects[i].ops, static_cast<std::uint32_t>(objects[i].values.size()), options.limits);
+      decided[i] = decide({kind, &objects[i].tables}, objects[i].ops, objects[i].values, options.limits);
   };
   std::vector<std::jthread> others;
   for (std::size_t i = 1; i < std::min<std::size_t>(options.threads, objects.size()); ++i) others.emplace_back(work);
@@ -123,15 +122,31 @@ std::vector<Decided> decide_all(const std::vector<Object>& objects, Kind kind, c
   return decided;
 }
 
+// Knossos takes the initial values of several registers as a parameter, so a history does not record them.
+void without_initial_values(const Object& object, const Limits& limits, Finding& found) {
+  const Type type{Kind::registers, &object.tables};
+  found = shrink(type, std::move(found));
+  if (found.starts_anywhere) return;
+  const Searched searched = search_from(type, object.ops, true, {.limits = limits});
+  if (searched.answer != Answer::violated) {
+    found = {Answer::unknown, "no order exists if the registers began as nil; set their initial values with --initial, such as 0, nil or '{:x 0 :y 1}'"};
+    return;
+  }
+  found = witness_before(object.ops, object.ops[searched.blocked]);
+  found.starts_anywhere = true;
+}
+
 Result<Judgement> judge_objects(const formats::History& history, const JudgeOptions& options, const ModelName* model) {
   const auto objects = objects_of(history, *model, options.semantics, options.initial);
   if (!objects) return fail(objects.error());
-  const std::vector<Decided> decided = decide_all(*objects, model->kind, options);
+  std::vector<Decided> decided = decide_all(*objects, model->kind, options);
 
   Judgement out;
   out.objects = objects->size();
   for (std::size_t i = 0; i < decided.size(); ++i) {
-    const Finding& found = decided[i].finding;
+    Finding& found = decided[i].finding;
+    if (found.answer == Answer::violated && model->kind == Kind::registers && !options.initial_given)
+      without_initial_values((*objects)[i], options.limits, found);
     out.unobserved += (*objects)[i].observed ? 0 : 1;
     ++out.engines[std::string(engine_name(decided[i].engine))];
     out.configurations += decided[i].configurations;
@@ -184,11 +199,12 @@ void find_deciding_rule(const formats::History& history, const JudgeOptions& opt
   formats::Semantics turned = options.semantics;
   const bool silent = says_nothing(model, options.semantics);
   turned.nil_reads = silent ? NilReads::nil : NilReads::anything;
-  const auto reads_nil = [](const formats::Operation& operation) {
+  const auto reads_nil = [&](const formats::Operation& operation) {
+    if (model.kind == Kind::registers) return operation.outcome == Outcome::ok && std::ranges::any_of(*operation.result.items(), [](const formats::Value& micro) { return micro.items()->back().is_nil(); });
     const std::string& f = operation.function;
     return (f == "read" || f == "get" || f == "fetch") && operation.outcome == Outcome::ok && operation.result.is_nil();
   };
-  if (model.kind == Kind::reg) ask(silent ? "nil-reads=anything" : "nil-reads=nil", silent ? "nil-reads=nil" : "nil-reads=anything", reads_nil, turned);
+  if (model.kind == Kind::reg || model.kind == Kind::registers) ask(silent ? "nil-reads=anything" : "nil-reads=nil", silent ? "nil-reads=nil" : "nil-reads=anything", reads_nil, turned);
   turned = options.semantics;
   turned.failed_cas_observed = !turned.failed_cas_observed;
   const bool compared = options.semantics.failed_cas_observed;

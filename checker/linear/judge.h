@@ -18,6 +18,7 @@ struct JudgeOptions {
   std::string model = "register";
   formats::Semantics semantics{};
   formats::Value initial{};  // of a register
+  bool initial_given = false;  // if not, a violation of several registers must not depend on their initial values
   Limits limits{};           // for each object
   std::size_t max_violations = 8;  // spelled out
   unsigned threads = 2;
@@ -53,6 +54,9 @@ struct Judgement {
 
 // invalid_argument: an unknown model, or one that does not know the history's functions. corrupt: a line that makes no sense.
 Result<Judgement> judge(const formats::History& history, const JudgeOptions& options);
+
+// "cas [1 2]", "read → 5". Long values are shortened.
+std::string operation_text(const formats::Operation& operation);
 
 std::string in_words(const Judgement& judgement, const formats::History& history, const JudgeOptions& options);
 nlohmann::json to_json(const Judgement& judgement, const formats::History& history, const JudgeOptions& options);

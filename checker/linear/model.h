@@ -27,6 +27,11 @@ class Model {
   virtual State step(State state, const Op& op, std::uint32_t way) = 0;
   virtual std::uint32_t ways(State, const Op&) { return 1; }
 
+  // States that together stand for any start. Empty: every_state() of witness.h knows them.
+  virtual std::vector<State> unknown_start() { return {}; }
+  // The memory that its states occupy, which counts towards the limit of the search.
+  virtual std::size_t bytes() const { return 0; }
+
   // Hint: the operation never changes the state.
   virtual bool only_looks(const Op&) const { return false; }
   // Hint: the one state in which it can have had its result.

@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <unordered_map>
+
+#include "checker/formats/numbering.h"
+#include "checker/linear/multi_register.h"
 
 namespace ordeal::linear {
 namespace {
@@ -20,27 +22,8 @@ constexpr ModelName kModels[] = {
     {"owned-mutex", Kind::mutex, "acquire, release"},
     {"queue", Kind::queue, "enqueue, dequeue, drain"},
     {"fifo", Kind::fifo, "enqueue, dequeue, drain"},
-};
-
-// Numbers values in the order in which they come up.
-class Numbers {
- public:
-  std::uint32_t of_key(const Value& key, std::vector<Value>& names) {
-    if (key.number() != nullptr) return of(key, names);
-    return of(formats::key_named(formats::key_text(key)), names);
-  }
-  std::uint32_t of(const Value& value, std::vector<Value>& names) {
-    const auto insert = [&](auto& map, const auto& key) {
-      const auto [found, fresh] = map.try_emplace(key, static_cast<std::uint32_t>(names.size()));
-      if (fresh) names.push_back(value);
-      return found->second;
-    };
-    return value.number() != nullptr ? insert(whole_, *value.number()) : insert(others_, formats::to_edn(value));
-  }
-
- private:
-  std::unordered_map<std::int64_t, std::uint32_t> whole_;
-  std::unordered_map<std::string, std::uint32_t> others_;
+    {"kv", Kind::string, "get, put, append"},
+    {"multi-register", Kind::registers, "txn"},
 };
 
 class ObjectReader {
@@ -49,28 +32,31 @@ class ObjectReader {
       : history_(history), model_(model), semantics_(semantics), initial_(initial) {}
 
   Result<std::vector<Object>> run() {
-    constexpr std::uint32_t kEvery = UINT32_MAX;
-    std::vector<std::uint32_t> of_operation;
-    for (const Operation& operation : history_.operations) {
-      of_operation.push_back(operation.every_key ? kEvery : keys_.of_key(operation.key, key_names_));
-      if (of_operation.back() != objects_.size()) continue;
-      objects_.push_back({operation.key, {}});
-      numbers_.emplace_back().of(initial_, objects_.back().values);  // it is number 0
-    }
-    for (id_ = 0; id_ < history_.operations.size(); ++id_) {
-      const bool every = of_operation[id_] == kEvery;
-      object_ = every ? 0 : of_operation[id_];
-      const auto end = every ? static_cast<std::uint32_t>(objects_.size()) : object_ + 1;
-      for (; object_ < end; ++object_) ORDEAL_TRY(take(history_.operations[id_]));
+    if (model_.kind == Kind::string && !initial_.is_nil() && initial_.kind != Value::Kind::text)
+      return fail(Errc::invalid_argument, "--initial: the model kv needs a string, not " + formats::brief_edn(initial_));
+    for (const std::vector<std::uint32_t>& ids : formats::operations_by_key(history_)) {
+      const auto keyed = std::ranges::find(ids, false, [&](std::uint32_t id) { return history_.operations[id].every_key; });
+      objects_.push_back({history_.operations[*keyed].key, {}});
+      numbers_ = {};
+      acquires_ = {};
+      number(initial_);  // it is number 0
+      for (const std::uint32_t id : ids) ORDEAL_TRY(take(history_.operations[id_ = id]));
     }
     return std::move(objects_);
   }
 
  private:
-  std::uint32_t number(const Value& value) { return numbers_[object_].of(value, objects_[object_].values); }
+  std::uint32_t number(const Value& value) {
+    Object& object = objects_.back();
+    const std::uint32_t found = numbers_.of(value);
+    if (found < object.values) return found;
+    ++object.values;
+    if (model_.kind == Kind::string) object.tables.strings.push_back(value.is_nil() ? std::string_view() : *value.name());
+    return found;
+  }
 
   void push(const Operation& operation, Action action, std::uint32_t a, std::uint32_t b = 0) {
-    objects_[object_].ops.push_back({operation.invoke, operation.outcome == Outcome::info ? kNever : operation.ret, a, b, id_, action});
+    objects_.back().ops.push_back({operation.invoke, operation.outcome == Outcome::info ? kNever : operation.ret, a, b, id_, action});
   }
 
   Error bad(const Operation& operation, std::string_view what) const {
@@ -88,6 +74,10 @@ class ObjectReader {
         return {};
       }
       if (f == "cas" && model_.name != "offsets") return compare(operation);
+    } else if (model_.kind == Kind::string) {
+      if (f == "get" || f == "read") return string(operation, Action::read);
+      if (f == "put" || f == "write") return string(operation, Action::write);
+      if (f == "append") return string(operation, Action::append);
     } else if (model_.kind == Kind::mutex) {
       const bool acquires = f == "acquire" || f == "lock";
       if (acquires || f == "release" || f == "unlock") {
@@ -104,7 +94,7 @@ class ObjectReader {
       return {};
     } else if (f == "dequeue") {
       ORDEAL_TRY(formats::require_result(history_, operation));
-      if (operation.outcome == Outcome::ok) objects_[object_].observed = true;
+      if (operation.outcome == Outcome::ok) objects_.back().observed = true;
       if (!failed) dequeue(operation, operation.result);
       return {};
     } else if (f == "drain") {
@@ -116,16 +106,28 @@ class ObjectReader {
 
   // Mutual exclusion is tested once a lock that was granted is requested a second time.
   void count_acquire(const Operation& operation) {
-    Acquires& acquires = acquires_[object_];
-    ++acquires.requested;
-    acquires.granted = acquires.granted || operation.outcome == Outcome::ok;
-    objects_[object_].observed = acquires.granted && acquires.requested > 1;
+    ++acquires_.requested;
+    acquires_.granted = acquires_.granted || operation.outcome == Outcome::ok;
+    objects_.back().observed = acquires_.granted && acquires_.requested > 1;
+  }
+
+  // A get of nil found no entry, which is the empty string.
+  Status string(const Operation& operation, Action action) {
+    const bool get = action == Action::read;
+    if (get ? operation.outcome != Outcome::ok : operation.outcome == Outcome::fail) return {};
+    ORDEAL_TRY(get ? formats::require_result(history_, operation) : formats::require_argument(history_, operation));
+    const Value& value = get ? operation.result : operation.argument;
+    if (value.kind != Value::Kind::text && !(get && value.is_nil()))
+      return formats::invalid_value(history_, operation, "a value of the model kv must be a string", value);
+    objects_.back().observed = objects_.back().observed || get;
+    push(operation, action, number(value));
+    return {};
   }
 
   Status read(const Operation& operation) {
     if (operation.outcome == Outcome::info) return {};
     ORDEAL_TRY(formats::require_result(history_, operation));
-    objects_[object_].observed = true;
+    objects_.back().observed = true;
     if (operation.result.is_nil() && says_nothing(model_, semantics_)) return {};
     // An offset that was never committed is told as -1.
     const bool none = model_.name == "offsets" && operation.result == Value::integer(-1);
@@ -138,7 +140,7 @@ class ObjectReader {
       return fail(bad(operation, "a cas must have two values, [expected new], not " + formats::to_edn(operation.argument)));
     const bool refused = operation.outcome == Outcome::ok && operation.result == Value::boolean(false);
     if (operation.outcome == Outcome::fail && !semantics_.failed_cas_observed) return {};
-    if (operation.outcome != Outcome::info) objects_[object_].observed = true;
+    if (operation.outcome != Outcome::info) objects_.back().observed = true;
     const std::uint32_t expected = number((*operation.argument.items())[0]);
     const std::uint32_t next = number((*operation.argument.items())[1]);
     if (refused || operation.outcome == Outcome::fail)
@@ -167,7 +169,7 @@ class ObjectReader {
     }
     if (operation.result.items() == nullptr)
       return fail(bad(operation, "a drain must return a list of elements, not " + formats::to_edn(operation.result)));
-    objects_[object_].observed = true;
+    objects_.back().observed = true;
     for (const Value& element : *operation.result.items()) push(operation, Action::dequeue, number(element));
     return {};
   }
@@ -175,17 +177,15 @@ class ObjectReader {
   const formats::History& history_;
   const ModelName& model_;
   const formats::Semantics semantics_;
-  const Value initial_;
+  const Value& initial_;
   std::vector<Object> objects_;
-  std::vector<Numbers> numbers_;  // by object
+  formats::Numbering numbers_;  // of the last object
   struct Acquires {
     std::uint64_t requested = 0;
     bool granted = false;
   };
-  std::unordered_map<std::uint32_t, Acquires> acquires_;  // by object
-  Numbers keys_;
-  std::vector<Value> key_names_;
-  std::uint32_t object_ = 0, id_ = 0;
+  Acquires acquires_;  // of the last object
+  std::uint32_t id_ = 0;
 };
 
 }  // namespace
@@ -208,6 +208,7 @@ std::string model_names() {
 
 Result<std::vector<Object>> objects_of(const formats::History& history, const ModelName& model, const formats::Semantics& semantics,
                                        const Value& initial) {
+  if (model.kind == Kind::registers) return multi_registers_of(history, says_nothing(model, semantics), initial);
   return ObjectReader(history, model, semantics, initial).run();
 }
 

@@ -20,7 +20,7 @@ struct ModelName {
   Kind kind = Kind::reg;
   std::string_view functions;  // that it knows, for people
 };
-// register, cas-register, offsets, mutex, owned-mutex, queue, fifo; `log` is apart. Null: there is no such model.
+// register, cas-register, offsets, mutex, owned-mutex, queue, fifo, kv, multi-register; `log` is apart. Null: there is no such model.
 const ModelName* find_model(std::string_view name);
 std::string model_names();
 
@@ -30,8 +30,9 @@ bool says_nothing(const ModelName& model, const formats::Semantics& semantics);
 struct Object {
   formats::Value key;  // nil: the history has one object
   std::vector<Op> ops;                  // by call; Op::id is the operation's place in the history
-  std::vector<formats::Value> values{};  // by number; 0 is what was there before the first write
+  std::uint32_t values = 0;              // how many there are; number 0 is what was there before the first write
   bool observed = false;                 // an operation returned something about it that could have been wrong
+  Tables tables{};                       // its strings refer to the history and the initial value
 };
 
 // Errors are `corrupt` or `invalid_argument` and name the line.

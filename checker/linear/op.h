@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace ordeal::linear {
@@ -20,6 +21,7 @@ enum class Action : std::uint8_t {
   enqueue,        // a queue: a
   dequeue,        // a is what came; only if the outcome is unknown, kInitial: whatever there was, if anything
   dequeue_empty,  // it said that there was nothing
+  append,         // a string: a is the suffix
   custom,         // of a model of one's own: a and b mean what it says
 };
 
@@ -36,6 +38,20 @@ struct Op {
   bool open() const { return ret == kNever; }
 };
 static_assert(sizeof(Op) == 32);
+
+struct Access {  // of a transaction to one of several registers
+  std::uint32_t slot = 0, value = 0;
+  bool write = false;
+  auto operator<=>(const Access&) const = default;
+};
+inline constexpr std::uint32_t kUnknownValue = UINT32_MAX;  // what an object held before a witness begins
+
+// What Op::a stands for, in the objects whose operations do not fit into two numbers.
+struct Tables {
+  std::vector<std::string_view> strings;          // of a string; the first is its initial value
+  std::vector<std::vector<Access>> transactions;  // of several registers
+  std::vector<std::uint32_t> initial;             // of those, by slot
+};
 
 enum class Answer : std::uint8_t { linearizable, violated, unknown };
 

@@ -19,12 +19,12 @@ using formats::Value;
 constexpr std::size_t kLinesMax = 20;  // of a proof; JSON has all
 
 // "write 3", "read → 5", "cas [1 2]".
-std::string what(const Operation& operation) {
+std::string what(const Operation& operation, std::string (*text_of)(const Value&) = formats::brief_edn) {
   std::string text = operation.function;
-  if (!operation.argument.is_nil()) text += " " + formats::to_edn(operation.argument);
+  if (!operation.argument.is_nil()) text += " " + text_of(operation.argument);
   const bool tells = operation.outcome == Outcome::ok && !(operation.result == operation.argument);
   const bool asks = operation.argument.is_nil() && operation.function != "acquire" && operation.function != "release";
-  if (tells || (asks && operation.outcome == Outcome::ok)) text += " → " + formats::to_edn(operation.result);
+  if (tells || (asks && operation.outcome == Outcome::ok)) text += " → " + text_of(operation.result);
   if (operation.outcome == Outcome::fail) text += " (failed)";
   return printable(text);
 }
@@ -84,7 +84,7 @@ std::string in_words(const Violation& violation, const formats::History& history
 }
 
 nlohmann::json to_json(const Operation& operation, const formats::History& history) {
-  nlohmann::json out{{"line", operation.line}, {"process", process_of(operation, history)}, {"f", operation.function}, {"text", what(operation)}};
+  nlohmann::json out{{"line", operation.line}, {"process", process_of(operation, history)}, {"f", operation.function}, {"text", what(operation, formats::to_edn)}};
   out["value"] = json_of(operation.argument);
   out["result"] = json_of(operation.result);
   out["outcome"] = operation.outcome == Outcome::ok ? "ok" : operation.outcome == Outcome::fail ? "fail" : "info";
@@ -96,6 +96,8 @@ nlohmann::json to_json(const Operation& operation, const formats::History& histo
 }
 
 }  // namespace
+
+std::string operation_text(const Operation& operation) { return what(operation); }
 
 std::string in_words(const Judgement& judgement, const formats::History& history, const JudgeOptions& options) {
   const char* const word = judgement.answer == Answer::linearizable ? "PASS" : judgement.answer == Answer::violated ? "FAIL" : "UNKNOWN";

@@ -282,7 +282,7 @@ class Search {
   const char* limit_reached() {
     if (configurations_ >= options_.limits.configurations) return "configurations";
     if (configurations_ % kLook != 0) return nullptr;
-    const std::size_t bytes = visited_.bytes() + stack_.capacity() * sizeof(Configuration) + steps_.capacity() * sizeof(Step);
+    const std::size_t bytes = model_.bytes() + visited_.bytes() + stack_.capacity() * sizeof(Configuration) + steps_.capacity() * sizeof(Step);
     if (bytes >= options_.limits.bytes) return "memory";
     const std::chrono::duration<double> took = std::chrono::steady_clock::now() - began_;
     return took.count() >= options_.limits.seconds ? "time" : nullptr;

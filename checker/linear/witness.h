@@ -11,6 +11,7 @@
 
 #include "checker/linear/model.h"
 #include "checker/linear/op.h"
+#include "checker/linear/search.h"
 #include "checker/linear/second.h"
 
 namespace ordeal::linear {
@@ -19,7 +20,10 @@ namespace ordeal::linear {
 Finding witness_before(std::span<const Op> ops, const Op& blocked);
 
 // The same finding with as few operations as can be found quickly.
-Finding shrink(Kind kind, Finding finding);
+Finding shrink(Type type, Finding finding);
+
+// Searches from the initial state, or from any state.
+Searched search_from(Type type, std::span<const Op> ops, bool anywhere, SearchOptions options);
 
 // Every state that the object can have been in, as far as these operations could tell.
 std::vector<State> every_state(Kind kind, std::span<const Op> ops);

@@ -28,6 +28,7 @@ type event struct {
 	Type    string          `json:"type"`
 	Process int             `json:"process"`
 	F       string          `json:"f"`
+	Key     int             `json:"key"`
 	Value   json.RawMessage `json:"value"`
 }
 
@@ -174,11 +175,11 @@ func processor() time.Duration {
 	return time.Duration(used.Utime.Nano() + used.Stime.Nano())
 }
 
-func judge(operations []porcupine.Operation, limit time.Duration) (word string, took time.Duration) {
+func judge(model porcupine.Model, operations []porcupine.Operation, limit time.Duration) (word string, took time.Duration) {
 	runtime.GC() // do not charge this run for the garbage of an earlier one
 	began := processor()
 	answers := make(chan bool, 1)
-	go func() { answers <- porcupine.CheckOperations(register, operations) }()
+	go func() { answers <- porcupine.CheckOperations(model, operations) }()
 	for {
 		select {
 		case linearizable := <-answers:
@@ -194,17 +195,26 @@ func judge(operations []porcupine.Operation, limit time.Duration) (word string, 
 func main() {
 	limit := flag.Duration("limit", 10*time.Second, "processor time for each history; after the first that needs more this program ends")
 	turns := flag.Int("turns", 1, "how often each history is judged, if that takes less than a second")
+	name := flag.String("model", "", "a model of models.go; the default is a register")
 	flag.Parse()
+	model, read := register, load
+	if *name != "" {
+		model, read = models[*name], func(path string) ([]porcupine.Operation, error) { return loadRequests(*name, path) }
+	}
+	if model.Step == nil {
+		fmt.Fprintln(os.Stderr, "unknown model", *name)
+		os.Exit(1)
+	}
 	for _, path := range flag.Args() {
-		operations, err := load(path)
+		operations, err := read(path)
 		if err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(1)
 		}
-		word, took := judge(operations, *limit)
+		word, took := judge(model, operations, *limit)
 		all := []time.Duration{took}
 		for took < time.Second && len(all) < *turns {
-			_, again := judge(operations, *limit)
+			_, again := judge(model, operations, *limit)
 			all = append(all, again)
 		}
 		sort.Slice(all, func(i, j int) bool { return all[i] < all[j] })

@@ -75,7 +75,7 @@ DECIDER_FILES = (
     "broker/meta/raft.*", "broker/meta/raft_election.*", "broker/meta/raft_replication.*", "broker/meta/raft_voters.*", "broker/meta/raft_types.*",
     "broker/meta/raft_invariants.*",
     "broker/meta/controller*.*", "broker/meta/suspicion.*", "broker/replica/partition*.*", "broker/log/producer_state.*", "broker/wire/frame.*",
-    "broker/coord/shard.*", "broker/coord/group/group.*", "broker/coord/group/*shard*.*", "broker/coord/group/consumer/*", "broker/coord/group/share/*", "broker/coord/share/share_partition.*", "broker/coord/pattern.*", "broker/coord/txn/transaction.*", "broker/coord/txn/txn_shard*.*",
+    "broker/coord/shard.*", "broker/coord/group/group.*", "broker/coord/group/*shard*.*", "broker/coord/group/consumer/*", "broker/coord/group/share/*", "broker/coord/group/streams/*", "broker/coord/share/share_partition.*", "broker/coord/pattern.*", "broker/coord/txn/transaction.*", "broker/coord/txn/txn_shard*.*",
 )
 DECIDER_BANNED_INCLUDES = ("broker/env/", "broker/kv/", "boost/asio")
 

@@ -64,6 +64,13 @@ def test_logs_of_jepsen_tests_are_judged_where_they_lie(tmp_path):
         judges.figures("dev", True, f"--recorded={tmp_path / 'nowhere'}")
 
 
+def test_each_model_is_measured_and_some_histories_are_written_for_porcupine(tmp_path):
+    rows = judges.model_figures("dev", True, tmp_path)
+    assert {row["name"] for row in rows} == {"set", "counter", "bank", "unique-ids", "kv", "multi-register", "rw-register", "long-fork"}
+    assert all(row["verdicts"] == {"pass": 1} for row in rows)
+    assert {row["model"] for row in rows if "files" in row} == {file.stem for file in tmp_path.iterdir()} != set()
+
+
 def test_a_log_of_any_length():
     (row,) = judges.figures("dev", True, "--log=100000")
     assert row["operations"] == 100_000 and row["verdicts"] == {"pass": 1}

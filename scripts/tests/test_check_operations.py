@@ -71,8 +71,8 @@ def test_damage_is_refused_with_its_place(tmp_path):
 
 
 @pytest.mark.parametrize("words", [
-    ["--model", "stack"], ["--model", "register", "--semantics", "etcd"], ["--model", "mutex"], ["--model", "register", "--initial", "["], [],
-    ["--semantics", "knossos"], ["--model", "register", "--promise", "durable"],
+    ["--model", "stack"], ["--model", "register", "--semantics", "etcd"], ["--model", "mutex"], ["--model", "register", "--initial", "["],
+    ["--promise", "durable"], ["--model", "set"], ["--model", "register", "--promise", "durable"],
 ], ids=" ".join)
 def test_bad_usage_says_what_there_is(words):
     done = check(EXAMPLES / "cas-register.edn", *words)

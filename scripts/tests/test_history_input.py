@@ -262,7 +262,7 @@ def test_an_import_is_read_like_other_histories(check):
     assert code == VIOLATION and 'unknown fields were skipped, first "note" in line 6' in output
     for text in STALE.values():
         code, output = check(text, "")
-        assert code == USAGE and "needs --model" in output
+        assert code == VIOLATION and "the model register was recognized" in output
 
 
 def test_a_compressed_binary_history_reads_like_the_plain_one(check):

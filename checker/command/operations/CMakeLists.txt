@@ -1,2 +1,2 @@
-ordeal_library(ordeal_check_operations ordeal_linear ordeal_cycles ordeal_live ordeal_formats)
+ordeal_library(ordeal_check_operations ordeal_models ordeal_linear ordeal_cycles ordeal_live ordeal_formats)
 ordeal_program(ordeal-judge main.cpp ordeal_check_operations)

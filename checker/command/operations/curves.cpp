@@ -66,7 +66,7 @@ Result<Cost> object(const char* model, linear::Generate what, const Shape& shape
   if (!objects) return fail(objects.error());
   const linear::Object& one = objects->front();
   return timed([&] {
-    return linear::decide(what.kind, one.ops, static_cast<std::uint32_t>(one.values.size()), kLimits).finding.answer;
+    return linear::decide(what.kind, one.ops, one.values, kLimits).finding.answer;
   });
 }
 

@@ -22,16 +22,19 @@ constexpr int kUsage = 64;
 
 constexpr const char* kHelp = R"(ordeal-check --model M FILE: check a history of operations against a consistency model
 
-  --model M         one of:
+  --model M         auto, which recognizes the model from the operations, or one of:
 {}
   --format F        jsonl, edn or log (a Jepsen test's history.txt or jepsen.log); default: detected.
-                    FILE may be gzip, UTF-16, a pipe, or - for standard input
+                    FILE may be gzip, UTF-16, a pipe, - for standard input, or a Jepsen test's directory
   --semantics S     the conventions for interpreting the history (default jepsen):
                     {}
-  --profile P       the isolation level. For list-append: read-uncommitted, read-committed, snapshot-isolation,
-                    serializable, strict-serializable (default). For kafka: kafka-read-uncommitted,
-                    kafka-read-committed (default), kafka-exactly-once
-  --initial V       the value of a register before the first write, as EDN (default nil)
+  --profile P       the guarantee. For list-append, rw-register and long-fork: read-uncommitted, read-committed,
+                    snapshot-isolation, serializable, strict-serializable (default). For kafka: kafka-read-uncommitted,
+                    kafka-read-committed (default), kafka-exactly-once. For set: eventual (default), linearizable.
+                    For counter: eventual (default if reads are marked final?), regular (default), monotonic.
+                    For bank: balanced (default), negative-balances
+  --initial V       the value before the first write, as EDN (default nil): of a register, string or counter,
+                    a map from keys to values for transactions on registers, or a bank's total or balances
   --seconds N       the time limit per object, after which the verdict is unknown (default 60)
   --megabytes N     the memory limit per object, after which the verdict is unknown (default 2048)
   --json            print JSON instead of text
@@ -45,7 +48,7 @@ Example: ordeal-check --model register docs/examples/register-stale.jsonl
 )";
 
 struct Arguments {
-  std::string input, format, semantics, initial = "nil", export_path, json_path;
+  std::string input, format, semantics, initial, export_path, json_path;
   Asked asked;
   bool json = false;
 };
@@ -91,7 +94,8 @@ Status prepare(Arguments& arguments) {
   auto semantics = formats::parse_semantics(arguments.semantics);
   if (!semantics) return fail(semantics.error());
   arguments.asked.semantics = *semantics;
-  auto initial = formats::parse_edn(arguments.initial);
+  arguments.asked.initial_given = !arguments.initial.empty();
+  auto initial = formats::parse_edn(arguments.asked.initial_given ? arguments.initial : "nil");
   if (!initial) return fail(Errc::invalid_argument, "--initial: " + initial.error().text);
   arguments.asked.initial = std::move(*initial);
   return {};
@@ -116,15 +120,41 @@ void report_skipped(const formats::History& history, Judged& judged) {
     }
 }
 
+// `model` is null if it has to be recognized.
+Result<Judged> check_history(const formats::History& history, const Model* model, Asked& asked) {
+  const bool recognize = model == nullptr;
+  if (recognize) {
+    const auto recognized = recognize_model(history);
+    if (!recognized) return fail(recognized.error());
+    model = *recognized;
+    asked.model = model->name;
+  }
+  if (history.unnamed_processes && model->needs_processes)
+    return fail(Errc::corrupt, fmt::format("{}:{}: this event has no process, which the model {} needs", history.name, history.operations.front().line, model->name));
+  auto judged = model->judge(history, asked);
+  if (!judged) return fail(recognize ? Error{judged.error().code, fmt::format("{} (the model {} was recognized)", judged.error().text, model->name)} : judged.error());
+  judged->json["model"] = asked.model;
+  judged->json["recognized"] = recognize;
+  if (recognize) judged->words += fmt::format("      the model {} was recognized from the operations; --model chooses another\n", model->name);
+  if (history.order_from_lines) judged->words += "      the events have no times, so the order of the lines was used\n";
+  return judged;
+}
+
 int run(Arguments& arguments) {
   const Model* const model = find_model(arguments.asked.model);
-  if (model == nullptr) {
+  if (model == nullptr && arguments.asked.model != "auto") {
     fmt::print(stderr, "ordeal-check: unknown model '{}'. The models are:\n{}", printable(arguments.asked.model), models_help());
     return kUsage;
   }
+  if (std::filesystem::is_directory(arguments.input) && !std::filesystem::is_directory(arguments.input + "/history")) {
+    const auto file = formats::history_in(arguments.input);
+    if (!file && (model == nullptr || model->judge_trial == nullptr)) return refuse(file.error());
+    if (file) arguments.input = *file;
+  }
   if (const auto prepared = prepare(arguments); !prepared) return refuse(prepared.error());
   if (std::filesystem::is_directory(arguments.input)) {
-    if (model->judge_trial == nullptr) return usage(fmt::format("the model {} needs a file, but {} is a directory", model->name, arguments.input));
+    if (model == nullptr || model->judge_trial == nullptr)
+      return usage(fmt::format("{} is the directory of a trial, which only the model kafka can check", arguments.input));
     arguments.asked.exports = !arguments.export_path.empty();
     const auto judged = model->judge_trial(arguments.input, arguments.asked);
     if (!judged) return refuse(judged.error());
@@ -144,7 +174,7 @@ int run(Arguments& arguments) {
   if (!history) return refuse(history.error());
   const double loaded = checker::wall_seconds();
   const double load_s = loaded - start;
-  auto judged = model->judge(*history, arguments.asked);
+  auto judged = check_history(*history, model, arguments.asked);
   if (!judged) return refuse(judged.error());
   const double check_s = checker::wall_seconds() - loaded;
   if (!arguments.export_path.empty())

@@ -55,13 +55,8 @@ Result<const cycles::Profile*> profile_of(const Asked& options) {
   const auto model = cycles::parse_model(options.model);
   if (!model) return fail(model.error());
   const char* usual = *model == cycles::Model::log ? "kafka-read-committed" : "strict-serializable";
-  const cycles::Profile* const profile = cycles::find_profile(options.profile.empty() ? usual : options.profile);
-  if (profile != nullptr && profile->model == *model) return profile;
-  std::string names;
-  for (const cycles::Profile& other : cycles::profiles())
-    if (other.model == *model) names += (names.empty() ? "" : ", ") + other.name;
-  return fail(Errc::invalid_argument, fmt::format("'{}' is not a profile of the model {}; choose one of: {}",
-                                                  options.profile, options.model, names));
+  return cycles::choose_profile(cycles::profiles(), options.profile.empty() ? usual : options.profile, options.model,
+                                *model);
 }
 
 Result<Judged> check_transactions(const Result<cycles::Transactions>& txns, const cycles::Profile& profile,

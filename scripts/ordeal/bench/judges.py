@@ -55,6 +55,14 @@ def figures(preset: str, quick: bool, *words: str, part: str = "rows") -> list[d
     return json.loads(done.stdout)[part]
 
 
+def model_figures(preset: str, quick: bool, directory: Path) -> list[dict]:
+    """Measures each case of the models in its own process, and writes the histories for Porcupine to `directory`."""
+    rows: list[dict] = []
+    while row := figures(preset, quick, f"--model-case={len(rows) + 1}", f"--write={directory}"):
+        rows += row
+    return rows
+
+
 def beside(program: Path, rows: list[dict], limit_s: int, terminal: Terminal, turns: int = 1) -> None:
     """Adds `theirs` to each row that has files: seconds (of each history the median of `turns`), verdicts, and where they contradict ours."""
     environment = {**os.environ, "GOMEMLIMIT": "6GiB"}
@@ -64,7 +72,7 @@ def beside(program: Path, rows: list[dict], limit_s: int, terminal: Terminal, tu
         terminal.live("porcupine", row["title"])
         files, said = [f["file"] for f in row["files"]], []
         while len(said) < len(files):  # it ends after a history that it could not decide
-            done = subprocess.run([str(program), "-limit", f"{limit_s}s", "-turns", str(turns), *files[len(said):]], capture_output=True, text=True, env=environment)
+            done = subprocess.run([str(program), "-limit", f"{limit_s}s", "-turns", str(turns), "-model", row.get("model", ""), *files[len(said):]], capture_output=True, text=True, env=environment)
             if done.returncode != 0 or not done.stdout:
                 raise OrdealError(f"Porcupine ended with {done.returncode}", detail=done.stderr[-2000:])
             said += [json.loads(line) for line in done.stdout.splitlines()]

@@ -20,9 +20,9 @@ from ordeal.trial import verdict
 OF_OPERATIONS = (
     ("semantics", "S", "the conventions for interpreting the history: jepsen (default), knossos, porcupine, or individual rules (see "
                        "--model help)"),
-    ("profile", "P", "the consistency model for transactions: strict-serializable (default), serializable, snapshot-isolation and "
-                     "others (see --model help)"),
-    ("initial", "V", "the initial value of a register, as EDN (default nil)"),
+    ("profile", "P", "the guarantee to check, such as serializable or snapshot-isolation for transactions, or linearizable for a set "
+                     "(see --model help)"),
+    ("initial", "V", "the initial value of a register, string or counter, or the total of a bank, as EDN (default nil)"),
     ("export", "FILE", "also write the history to this .jsonl or .edn file"),
     ("seconds", "T", "the search timeout per object, after which the result is unknown (default 60s)"),
 )
@@ -30,30 +30,33 @@ ALIASES = {"profile": ["--consistency"], "seconds": ["--timeout"]}
 
 
 def parser() -> Parser:
-    p = Parser("check", "Check a recorded history. Give a run directory to check a trial again, or a file and --model to check a history "
-                        "from any system, such as a Jepsen test (see docs/formats/operations.md).",
+    p = Parser("check", "Check a recorded history. Give a run directory to check a trial again, or a file to check a history from any "
+                        "system, or the directory of a Jepsen test (see docs/formats/operations.md).",
                "  ./ordeal check latest --promise durable\n"
-               "  ./ordeal check docs/examples/register-stale.jsonl --model register\n"
+               "  ./ordeal check docs/examples/register-stale.jsonl\n"
                "  ./ordeal check docs/examples/cas-register.edn --model cas-register --json\n"
-               "  ./ordeal check docs/examples/transactions.edn --model list-append --profile serializable\n"
+               "  ./ordeal check docs/examples/transactions.edn --profile serializable\n"
                "  ./ordeal check --model help")
-    p.add_argument("history", nargs="?", help="a run directory, the name of a run, or a history file (which may be gzipped, a pipe, or - for standard input)")
+    p.add_argument("history", nargs="?", help="a run directory, the name of a run, a Jepsen test's directory, or a history file (which may be gzipped, a pipe, or - for standard input)")
     p.add_argument("--promise", "--guarantee", choices=guarantees.ALL, action=guarantees.Option, help="check the trial against this set of guarantees instead of the one it ran with; can be repeated")
-    p.add_argument("--model", metavar="M", help="the data type that the operations act on: register, cas-register, mutex, queue, log, list-append and others; "
-                        "'help' lists them")
+    p.add_argument("--model", metavar="M", help="the data type that the operations act on: register, set, bank, queue, list-append, rw-register and others; "
+                        "'help' lists them (default: recognized from the operations)")
     p.add_argument("--format", choices=("ordeal", "jsonl", "edn", "log"), help="the format of the history file (default: detected from its content)")
     for name, metavar, text in OF_OPERATIONS:
         p.add_argument(f"--{name}", *ALIASES.get(name, []), type=whole_seconds if name == "seconds" else str, metavar=metavar, help=text)
-    p.add_argument("--report", metavar="PAGE", help="with --model: also render the non-linearizable operations or dependency cycles to this HTML file")
+    p.add_argument("--report", metavar="PAGE", help="for a history of operations: also render the violations to this HTML file")
     p.add_argument("--json", action="store_true", help="print the verdict as JSON")
     return p
 
 
 def main(arguments, terminal) -> int:
     given = Path(arguments.history or "")
+    if not arguments.model and _is_operations(arguments, given):
+        arguments.model = "auto"
     _refuse(arguments, given)
-    confinement.check_not_overwritten(arguments.history, {"--export": arguments.export, "--report": arguments.report})
-    build.ensure(terminal, ("ordeal-check", "ordeal-judge") if arguments.model else ("ordeal-check",))
+    for source in (arguments.history, *_jepsen_files(given)):
+        confinement.check_not_overwritten(source, {"--export": arguments.export, "--report": arguments.report})
+    build.ensure(terminal, ("ordeal-check", "ordeal-judge") if arguments.model or _is_file(given) else ("ordeal-check",))
     if arguments.report and arguments.model != "help":
         return _page(arguments, terminal)
     if arguments.model:
@@ -78,19 +81,38 @@ def _is_file(given: Path) -> bool:
     return str(given) == "-" or (given.exists() and not given.is_dir())
 
 
+def _jepsen_files(given: Path) -> list[str]:
+    """Returns the histories in the directory of a Jepsen test. A run has none, even if its history was exported there."""
+    if (given / "history").is_dir() or (given / "trial.json").exists():
+        return []
+    return [str(file) for pattern in ("history.*", "jepsen.log*", "test.jepsen") for file in given.glob(pattern) if file.suffix != ".ohist"]
+
+
+def _is_operations(arguments, given: Path) -> bool:
+    """Whether the arguments show that this is a history of operations. For other files, the checker decides by their content."""
+    if not _is_file(given):
+        return bool(arguments.history and _jepsen_files(given))
+    return bool(_operations_option(arguments)) or arguments.format in ("edn", "log") or given.suffix == ".edn"
+
+
+def _operations_option(arguments) -> str | None:
+    return next((name for name in (*(name for name, _, _ in OF_OPERATIONS), "report") if getattr(arguments, name)), None)
+
+
 def _refuse(arguments, given: Path) -> None:
     if arguments.model:
         if arguments.promise:
-            raise usage("--promise cannot be combined with --model: it applies only to trials")
+            raise usage("--promise applies only to trials, not to a history of operations or with --model")
+        if arguments.history and _jepsen_files(given):
+            return
         if arguments.model == "kafka" and arguments.history and not _is_file(given):  # a trial's own transactions
             arguments.history = str(runs.find(arguments.history))
         elif arguments.model != "help" and not _is_file(given):
-            problem = "no file was given" if not arguments.history else f"{given} is a directory" if given.is_dir() else f"{given} does not exist"
+            problem = "no file was given" if not arguments.history else f"{given} is a directory without a history.edn" if given.is_dir() else f"{given} does not exist"
             raise usage(f"--model checks a history file, but {problem}", "./ordeal check docs/examples/register-stale.jsonl --model register")
         return
-    alone = next((name for name in (*(name for name, _, _ in OF_OPERATIONS), "report") if getattr(arguments, name)), None)
-    if alone or (_is_file(given) and (arguments.format in ("edn", "log") or given.suffix == ".edn")):
-        raise usage(f"--{alone} needs --model" if alone else f"{given} is a history of operations, so it needs --model", f"./ordeal check {arguments.history or 'FILE'} --model register")
+    if alone := _operations_option(arguments):
+        raise usage(f"--{alone} needs a history file, or a run and --model kafka", "./ordeal check docs/examples/transactions.edn --profile serializable")
     if not arguments.history:
         raise usage("no history was given", "./ordeal check latest")
 

@@ -1,0 +1,1 @@
+ordeal_library(ordeal_models ordeal_cycles ordeal_linear ordeal_formats ordeal_base nlohmann_json::nlohmann_json)
