@@ -23,7 +23,7 @@ include(cmake/Targets.cmake)
 enable_testing()
 foreach(folder IN ITEMS
     broker/base broker/env broker/mutation broker/balance broker/wire broker/channel broker/security broker/log broker/kv broker/meta broker/replica broker/coord
-    broker/server broker/real broker/simulated workloads/history workloads/client workloads/real workloads/adapter workloads/watch workloads/probes workloads/host workloads/app workloads/script workloads/program workloads/load checker/formats checker/linear checker/cycles checker/live checker
+    broker/server broker/real broker/simulated workloads/history workloads/client workloads/real workloads/adapter workloads/watch workloads/probes workloads/host workloads/app workloads/script workloads/program workloads/load checker/formats checker/linear checker/cycles checker/models checker/live checker
     faults/plan faults/scenario faults/requests faults/real testbroker simulator)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})

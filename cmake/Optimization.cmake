@@ -23,7 +23,7 @@ set(ORDEAL_SOURCES_full
   "broker/base/(bytes|json|mark|random|trace_event|types)"
   "broker/(env|wire)/.*"
   "broker/simulated/sim_.*"
-  "checker/(cycles|formats|linear)/.*"
+  "checker/(cycles|formats|linear|models)/.*"
   "checker/evidence/(index|scan)"
   "checker/properties/checks/check_(batches|ends|log|order|polls|sends)"
   "simulator/invariants/.*"

@@ -217,11 +217,27 @@ env::Task<> Admin::rebalance(std::string group) {
   const Request describe = request_of("ConsumerGroupDescribe", 0, {{"GroupIds", list_of(group)}});
   const Values described = co_await call(coordinator, describe, "GROUP_ID_NOT_FOUND");
   const Values& members = described.at("Groups").at(0).at("Members");
-  if (members.empty()) co_return co_await join_and_leave(coordinator, group);
+  if (members.empty()) {
+    const bool is_streams = co_await remove_streams_members(coordinator, group);
+    if (!is_streams) co_await join_and_leave(coordinator, group);
+    co_return;
+  }
   Values leaving = Values::array();  // with the consumer protocol, a new member would not disturb the others
   for (const Values& member : members) leaving.push_back({{"MemberId", member.at("MemberId")}});
   const Request leave = request_of("LeaveGroup", 3, {{"GroupId", group}, {"Members", leaving}});
   co_await call(coordinator, leave);
+}
+
+env::Task<bool> Admin::remove_streams_members(PartitionName coordinator, std::string group) {
+  const Request describe = request_of("StreamsGroupDescribe", 0, {{"GroupIds", list_of(group)}});
+  const Values described = co_await call(coordinator, describe, "GROUP_ID_NOT_FOUND UNSUPPORTED_VERSION");
+  const Values& members = described.at("Groups").at(0).at("Members");
+  for (const Values& member : members) {
+    const Request leave = request_of("StreamsGroupHeartbeat", 0,
+                                     {{"GroupId", group}, {"MemberId", member.at("MemberId")}, {"MemberEpoch", -1}});
+    co_await call(coordinator, leave, "UNKNOWN_MEMBER_ID");
+  }
+  co_return !members.empty();
 }
 
 env::Task<> Admin::join_and_leave(PartitionName coordinator, std::string group) {
@@ -287,13 +303,13 @@ env::Task<std::vector<Values>> Admin::views() {
   co_return all;
 }
 
-env::Task<Values> Admin::call(std::optional<PartitionName> at, Request request, std::string expected_error) {
+env::Task<Values> Admin::call(std::optional<PartitionName> at, Request request, std::string expected_errors) {
   for (Retries retries(env_.scheduler);;) {
     NodeId node = any_node();
     if (at) node = co_await leader(*at);
     Values response = co_await exchange(node, request);
     const std::string error = first_error(response);
-    if (error.empty() || error == expected_error) co_return response;
+    if (error.empty() || requests::is_among(error, expected_errors)) co_return response;
     if (!is_retriable(error)) throw Failure(Blame::cluster, request.api->name + " failed with " + error);
     co_await retries.wait(request.api->name + " still fails with " + error);
   }

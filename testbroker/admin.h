@@ -50,11 +50,12 @@ class Admin {
 
   env::Task<Values> agreed_state(PartitionName partition);
   env::Task<> await_topics(Topics topics);
+  env::Task<bool> remove_streams_members(PartitionName coordinator, std::string group);  // false if there are none
   env::Task<> join_and_leave(PartitionName coordinator, std::string group);
   env::Task<Values> describe_group(PartitionName coordinator, std::string group);
   env::Task<std::vector<Values>> views();  // the metadata of each available node
   // Repeats a request at the partition's leader, or at any node, until it has no retriable error.
-  env::Task<Values> call(std::optional<PartitionName> at, requests::Request request, std::string expected_error = "");
+  env::Task<Values> call(std::optional<PartitionName> at, requests::Request request, std::string expected_errors = "");
   env::Task<std::unique_ptr<env::Stream>> send(NodeId node, requests::Request request);
   env::Task<Values> exchange(NodeId node, requests::Request request);
   [[nodiscard]] NodeId any_node() const;

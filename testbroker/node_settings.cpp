@@ -31,6 +31,7 @@ Settings defaults_for_tests(const Options& options) {
                     {"transaction.state.log.num.partitions", std::to_string(options.nodes)},
                     {"group.initial.rebalance.delay.ms", "0"},
                     {"group.min.session.timeout.ms", "100"},
+                    {"group.streams.initial.rebalance.delay.ms", "0"},
                     {"controlled.shutdown.enable", "false"}};
   if (options.data.empty())
     settings["log.flush.interval.messages"] = std::to_string(std::numeric_limits<std::int64_t>::max());

@@ -227,6 +227,7 @@ Result<BrokerConfig> make_broker_config(ConfigMap given) {
   }
   ORDEAL_TRY(check_consumer_groups(config));
   ORDEAL_TRY(check_share_groups(config));
+  ORDEAL_TRY(check_streams_groups(config));
   return config;
 }
 

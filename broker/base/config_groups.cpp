@@ -1,5 +1,5 @@
-// The settings of groups and client metrics subscriptions in Apache Kafka 4.4. Those of consumer groups and share
-// groups take effect; the others are only stored and described.
+// The settings of groups and client metrics subscriptions in Apache Kafka 4.4. Those of groups take effect;
+// the others are only stored and described.
 #include "broker/base/config_groups.h"
 
 #include <fmt/format.h>
@@ -50,6 +50,7 @@ constexpr auto kGroupKeys = std::to_array<ConfigKey>({
     group("streams.heartbeat.interval.ms", 1),
     group("streams.initial.rebalance.delay.ms", 0),
     group("streams.num.standby.replicas", 0),
+    group("streams.rack.aware.assignment.tags", list, "", ""),
     group("streams.session.timeout.ms", 1),
 });
 
@@ -129,13 +130,17 @@ std::optional<std::int64_t> number_of(const BrokerConfig& broker, const std::str
 }
 
 // The broker sets bounds: group.consumer.min.session.timeout.ms for consumer.session.timeout.ms.
-std::optional<std::string> out_of_bounds(const BrokerConfig& broker, std::string_view name, std::int64_t number) {
+std::pair<std::string, std::string> bounding_keys(std::string_view name) {
   const std::size_t dot = name.find('.');
   const std::string kind = "group." + std::string(name.substr(0, dot));
   std::string_view rest = name.substr(dot + 1);
   const std::string least = fmt::format("{}.min.{}", kind, rest);
   if (rest.starts_with("num.")) rest.remove_prefix(4);  // streams.num.standby.replicas has max.standby.replicas
-  const std::string most = fmt::format("{}.max.{}", kind, rest);
+  return {least, fmt::format("{}.max.{}", kind, rest)};
+}
+
+std::optional<std::string> out_of_bounds(const BrokerConfig& broker, std::string_view name, std::int64_t number) {
+  const auto [least, most] = bounding_keys(name);
   const auto min = number_of(broker, least);
   const auto max = number_of(broker, most);
   if (min && number < *min) return fmt::format("{}={}: below {}={}", name, number, least, *min);
@@ -149,13 +154,23 @@ std::string text_of(const BrokerConfig& broker, std::string_view key) {
 
 // Returns the value of KIND.NAME, limited to its bounds.
 std::int32_t bounded(const BrokerConfig& broker, const ConfigMap& own, std::string_view kind, std::string_view name) {
-  const auto of_broker = [&](const char* bound) {
-    return number_of(broker, fmt::format("group.{}.{}{}", kind, bound, name)).value_or(0);
-  };
-  const auto set = own.find(fmt::format("{}.{}", kind, name));
-  if (set == own.end()) return static_cast<std::int32_t>(of_broker(""));
+  const std::string key = fmt::format("{}.{}", kind, name);
+  const auto set = own.find(key);
+  if (set == own.end()) return static_cast<std::int32_t>(number_of(broker, "group." + key).value_or(0));
+  const auto [least, most] = bounding_keys(key);
   const std::int64_t wanted = config_text::to_integer(config_text::trim(set->second)).value_or(0);
-  return static_cast<std::int32_t>(std::min(std::max(wanted, of_broker("min.")), of_broker("max.")));
+  return static_cast<std::int32_t>(
+      std::min(std::max(wanted, number_of(broker, least).value_or(0)), number_of(broker, most).value_or(kMax32)));
+}
+
+// The settings that consumer groups and streams groups have in common.
+ConsumerGroupConfig membership(const BrokerConfig& broker, const ConfigMap& own, std::string_view kind) {
+  const auto protocols = config_text::split(text_of(broker, "group.coordinator.rebalance.protocols"), ',');
+  return {.served = std::ranges::count(protocols, kind) > 0,
+          .session_timeout = 1ms * bounded(broker, own, kind, "session.timeout.ms"),
+          .heartbeat_interval = 1ms * bounded(broker, own, kind, "heartbeat.interval.ms"),
+          .assignment_interval = 1ms * bounded(broker, own, kind, "assignment.interval.ms"),
+          .max_size = bounded(broker, {}, kind, "max.size")};
 }
 
 // Checks that the broker's defaults lie within the bounds that it sets for groups of that kind.
@@ -226,17 +241,30 @@ ConsumerGroupConfig consumer_group_config(const BrokerConfig& broker, const Conf
   const auto policy = [&](std::initializer_list<std::string_view> names) {
     return std::ranges::count(names, resource_keys::text_of(broker, "group.consumer.migration.policy")) > 0;
   };
-  ConsumerGroupConfig config;
-  config.served = std::ranges::count(list("group.coordinator.rebalance.protocols"), "consumer") > 0;
-  config.session_timeout = 1ms * resource_keys::bounded(broker, own, "consumer", "session.timeout.ms");
-  config.heartbeat_interval = 1ms * resource_keys::bounded(broker, own, "consumer", "heartbeat.interval.ms");
-  config.assignment_interval = 1ms * resource_keys::bounded(broker, own, "consumer", "assignment.interval.ms");
-  config.max_size = static_cast<std::int32_t>(resource_keys::number_of(broker, "group.consumer.max.size").value_or(1));
+  ConsumerGroupConfig config = resource_keys::membership(broker, own, "consumer");
   for (const std::string& written : list("group.consumer.assignors"))
     config.assignors.push_back(resource_keys::assignor_name(written));
   const bool both = policy({"bidirectional", "BIDIRECTIONAL"});
   config.upgrade = both || policy({"upgrade", "UPGRADE"});
   config.downgrade = both || policy({"downgrade", "DOWNGRADE"});
+  return config;
+}
+
+Status check_streams_groups(const BrokerConfig& broker) { return resource_keys::check_kind(broker, "streams"); }
+
+ConsumerGroupConfig streams_group_config(const BrokerConfig& broker, const ConfigMap& own) {
+  const auto number = [&](std::string_view name) { return resource_keys::bounded(broker, own, "streams", name); };
+  const auto tags = own.find("streams.rack.aware.assignment.tags");
+  ConsumerGroupConfig config = resource_keys::membership(broker, own, "streams");
+  config.assignors = {"sticky"};
+  config.streams = {
+      .initial_delay = 1ms * number("initial.rebalance.delay.ms"),
+      .standby_replicas = number("num.standby.replicas"),
+      .required_tags = config_text::split(
+          tags != own.end() ? tags->second : resource_keys::text_of(broker, "group.streams.rack.aware.assignment.tags"),
+          ','),
+      .task_offset_interval_ms = number("task.offset.interval.ms"),
+      .acceptable_recovery_lag = resource_keys::number_of(broker, "group.streams.acceptable.recovery.lag").value_or(0)};
   return config;
 }
 

@@ -1,4 +1,4 @@
-// The effective settings of a consumer group (KIP-848) or share group (KIP-932). Group settings override the broker's.
+// The effective settings of a consumer, share or streams group. Group settings override the broker's.
 #pragma once
 
 #include <cstdint>
@@ -11,8 +11,17 @@
 
 namespace ordeal {
 
+struct StreamsSettings {
+  Duration initial_delay{};
+  std::int32_t standby_replicas = 0;
+  std::vector<std::string> required_tags;
+  std::int32_t task_offset_interval_ms = 0;  // this and the next one are only passed on to the members
+  std::int64_t acceptable_recovery_lag = 0;
+};
+
+// Also for a streams group.
 struct ConsumerGroupConfig {
-  bool served = true;  // group.coordinator.rebalance.protocols has `consumer`
+  bool served = true;  // group.coordinator.rebalance.protocols has its protocol
   Duration session_timeout{};
   Duration heartbeat_interval{};
   Duration assignment_interval{};
@@ -20,6 +29,7 @@ struct ConsumerGroupConfig {
   std::vector<std::string> assignors;  // "uniform" or "range"; not empty; the default is first
   bool upgrade = true;                 // group.consumer.migration.policy
   bool downgrade = true;
+  StreamsSettings streams;
 };
 
 struct ShareGroupConfig {
@@ -43,8 +53,10 @@ struct ShareGroupConfig {
 // Check at start-up that the broker's settings for such groups are consistent.
 Status check_consumer_groups(const BrokerConfig& broker);
 Status check_share_groups(const BrokerConfig& broker);
+Status check_streams_groups(const BrokerConfig& broker);
 // A group setting outside the broker's bounds, which may have changed since it was set, is clamped to them.
 ConsumerGroupConfig consumer_group_config(const BrokerConfig& broker, const ConfigMap& own);
+ConsumerGroupConfig streams_group_config(const BrokerConfig& broker, const ConfigMap& own);
 ShareGroupConfig share_group_config(const BrokerConfig& broker, const ConfigMap& own);
 
 }  // namespace ordeal

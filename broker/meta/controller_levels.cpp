@@ -1,7 +1,8 @@
 // Keeps the metadata log readable by every broker during a rolling upgrade.
 //
 // Level 1 is the first release. Level 2 adds reassignments and settings of resources other than topics. Level 3 adds
-// the records of consumer groups (KIP-848) in __consumer_offsets, and level 4 those of share groups (KIP-932). Brokers
+// the records of consumer groups (KIP-848) in __consumer_offsets, level 4 those of share groups (KIP-932), and level 5
+// those of streams groups (KIP-1071). Brokers
 // report their level in every registration and heartbeat, but not in a record, which the first release could not read.
 // The level that all brokers support is recorded as the feature metadata.version, so a later controller also knows it
 // for brokers that are down.

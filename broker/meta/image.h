@@ -24,7 +24,8 @@ inline constexpr std::string_view kReplicationListener = "REPLICATION";
 inline constexpr std::int32_t kMovesLevel = 2;
 inline constexpr std::int32_t kConsumerGroupsLevel = 3;
 inline constexpr std::int32_t kShareGroupsLevel = 4;
-inline constexpr std::int32_t kMetadataLevel = kShareGroupsLevel;
+inline constexpr std::int32_t kStreamsGroupsLevel = 5;
+inline constexpr std::int32_t kMetadataLevel = kStreamsGroupsLevel;
 inline constexpr std::string_view kMetadataVersion = "metadata.version";
 
 struct ListenerEndpoint {

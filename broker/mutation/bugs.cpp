@@ -315,6 +315,13 @@ constexpr std::array kBugs{
             "a broker serves requests before it has loaded the ACLs", "Unauthorized"},
     BugInfo{Bug::acl_regex_reveals_topics, "J2", "acl.regex_reveals_topics", "KAFKA-19147",
             "a subscription by pattern is assigned topics that the member may not describe", "Unauthorized"},
+    // ---- K: streams groups (KIP-1071)
+    BugInfo{Bug::strm_promote_before_release, "K1", "strm.promote_before_release", "KIP-1071",
+            "a standby task becomes active while another member still has the active task", "SingleOwner"},
+    BugInfo{Bug::strm_standby_beside_active, "K2", "strm.standby_beside_active", "KIP-1071",
+            "a member gets a task that another member of its process still has in the other role", "SingleOwner"},
+    BugInfo{Bug::strm_commit_any_task, "K3", "strm.commit_any_task", "KIP-1071",
+            "a member may commit in an earlier epoch for a task that it has lost since", "MemberFencing"},
 };
 
 constexpr std::array kAbsent{

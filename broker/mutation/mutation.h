@@ -160,6 +160,10 @@ enum class Bug : std::uint8_t {
   cli_share_stuck_on_reset,
   acl_served_before_load,
   acl_regex_reveals_topics,
+  // K: streams groups (KIP-1071)
+  strm_promote_before_release,
+  strm_standby_beside_active,
+  strm_commit_any_task,
   count_
 };
 

@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "broker/base/openssl.h"
 #include "broker/base/result.h"
-#include "broker/real/openssl.h"
 
 namespace ordeal::real {
 

@@ -3,8 +3,8 @@
 
 #include <vector>
 
+#include "broker/base/openssl.h"
 #include "broker/env/crypto.h"
-#include "broker/real/openssl.h"
 
 namespace ordeal::real {
 

@@ -1,8 +1,8 @@
 // Spells the subject of a certificate. ACLs compare it as text, so every character matters.
 #pragma once
 
+#include "broker/base/openssl.h"
 #include "broker/env/crypto.h"
-#include "broker/real/openssl.h"
 
 namespace ordeal::real {
 

@@ -1,8 +1,8 @@
 // TLS over any env::Stream.
 #pragma once
 
+#include "broker/base/openssl.h"
 #include "broker/env/crypto.h"
-#include "broker/real/openssl.h"
 
 namespace ordeal::real {
 

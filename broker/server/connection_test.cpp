@@ -150,7 +150,7 @@ env::Task<> ask_version(ServerWorld* world, std::int16_t version, std::int16_t l
   CHECK(known.error_code == ErrorCode::none);
   CHECK(known.api_keys.size() == wire::all_apis().size() - 2);  // not those by which brokers keep the states of queues
   CHECK(known.api_keys.at(0).min_version == 0);  // Produce, for old librdkafka
-  REQUIRE(known.finalized_features.size() == 6);
+  REQUIRE(known.finalized_features.size() == 7);
   CHECK(known.finalized_features[0].name == "transaction.version");
   CHECK(known.finalized_features[0].max_version_level == level);
   CHECK(known.finalized_features_epoch == 1);

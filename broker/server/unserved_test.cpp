@@ -59,31 +59,31 @@ Bytes with_error(std::int16_t code, std::string_view text, const Bytes& before, 
 
 }  // namespace
 
-TEST_CASE("a streams group request gets an error that reports the API as not served") {
+TEST_CASE("a request for a topology description gets an error that reports the API as not served") {
   ServerWorld world;
-  const auto response = round_trip(world, request(88, 0, {2, 'g', 1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0}));
+  const auto response = round_trip(world, request(93, 0, {2, 'g', 2, 'm', 0, 0, 0, 0, 1, 1, 0, 0}));
   REQUIRE_FALSE(response.empty());
-  // Header tags and throttle time; member id, four numbers, no status and tasks, an epoch, no endpoints, tags.
-  CHECK(response == with_error(35, "StreamsGroupHeartbeat is not served by this broker", Bytes(5), [] {
-          Bytes rest(27);
-          rest[0] = 1;
-          return rest;
-        }()));
+  // Header tags and throttle time; tags.
+  CHECK(response ==
+        with_error(35, "StreamsGroupTopologyDescriptionUpdate is not served by this broker", Bytes(5), {0}));
   CHECK(lines(world, "request.unserved") == 1);
 }
 
 TEST_CASE("the response lists each entity of the request with the error") {
   ServerWorld world;
-  const auto groups = round_trip(world, request(89, 0, {3, 2, 'a', 2, 'b', 0, 0}));
-  REQUIRE_FALSE(groups.empty());
-  const std::string_view text = "StreamsGroupDescribe is not served by this broker";
-  Bytes expected = {0, 0, 0, 0, 0, 3};
-  for (const std::uint8_t name : {std::uint8_t{'a'}, std::uint8_t{'b'}}) {
-    // Id, state, epochs, no topology, no members, authorized operations omitted, tags.
-    expected = with_error(35, text, expected, {2, name, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 1, 0x80, 0, 0, 0, 0});
+  Bytes topic(16, 7);  // its id
+  topic.push_back(3);  // two partitions
+  Bytes body = {2, 'g', 2};
+  body.insert(body.end(), topic.begin(), topic.end());
+  body.insert(body.end(), {0, 0, 0, 4, 0, 0, 0, 0, 5, 0, 0, 0});
+  Bytes expected = {0, 2};
+  expected.insert(expected.end(), topic.begin(), topic.end());
+  for (const std::uint8_t partition : {std::uint8_t{4}, std::uint8_t{5}}) {
+    expected.insert(expected.end(), {0, 0, 0, partition});
+    expected = with_error(35, "DeleteShareGroupState is not served by this broker", expected, {0});
   }
-  expected.push_back(0);
-  CHECK(groups == expected);
+  expected.insert(expected.end(), {0, 0});
+  CHECK(round_trip(world, request(86, 0, body)) == expected);
 }
 
 TEST_CASE("security APIs respond like a Kafka broker without security") {

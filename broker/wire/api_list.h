@@ -54,7 +54,9 @@
   X(DeleteGroups, delete_groups, 42, 0, 3, 0, 3, 2)                      \
   X(OffsetDelete, offset_delete, 47, 0, 0, 0, 0, kNeverFlexible)         \
   X(ConsumerGroupHeartbeat, consumer_group_heartbeat, 68, 0, 1, 0, 1, 0) \
-  X(ConsumerGroupDescribe, consumer_group_describe, 69, 0, 1, 0, 1, 0)
+  X(ConsumerGroupDescribe, consumer_group_describe, 69, 0, 1, 0, 1, 0)   \
+  X(StreamsGroupHeartbeat, streams_group_heartbeat, 88, 0, 1, 0, 1, 0)   \
+  X(StreamsGroupDescribe, streams_group_describe, 89, 0, 1, 0, 1, 0)
 
 #define ORDEAL_TXN_APIS(X)                                          \
   X(AddPartitionsToTxn, add_partitions_to_txn, 24, 0, 5, 0, 5, 3)   \

@@ -62,8 +62,8 @@ std::string take_nodes(Arguments& into, const std::string& value) {
 
 std::string take_focus(Arguments& into, const std::string& value) {
   into.world.focus = value;
-  return value.size() == 1 && value.find_first_of("ABCDEFGHIJ") == 0 ? "" : complain("--focus", value) +
-      ": give a letter from A to J";
+  return value.size() == 1 && value.find_first_of("ABCDEFGHIJK") == 0 ? "" : complain("--focus", value) +
+      ": give a letter from A to K";
 }
 
 std::string workload_names() { return fmt::format("log, {}", fmt::join(workload::section_names(), ", ")); }
@@ -181,7 +181,7 @@ void print_usage(std::FILE* to) {
       "  --plain         use three nodes and default settings instead of a random configuration\n"
       "  --small         run short simulations with severe faults\n"
       "  --variant V     with --mutate: run variant V of the seed, which adds faults around the mutated branch\n"
-      "  --focus GROUP   bias faults and settings towards one group of known bugs, A to J\n"
+      "  --focus GROUP   bias faults and settings towards one group of known bugs, A to K\n"
       "  --twice         run every simulation twice to check determinism (default: one in twenty)\n"
       "  --trace         print one line per event\n"
       "  --json          print one JSON line per simulation\n"

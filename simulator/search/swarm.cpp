@@ -10,6 +10,7 @@
 #include "simulator/search/group_protocol.h"
 #include "simulator/search/settings.h"
 #include "simulator/trial/sim_setup.h"
+#include "workloads/probes/kinds.h"
 
 namespace ordeal::sim {
 namespace {
@@ -178,6 +179,7 @@ scenario::Scenario draw_world(std::uint64_t seed, const Overrides& given) {
     world.workload["client_protocol"] = std::move(protocol);
   if (varied && !given.workload_name && !given.plan)
     if (auto probes = generate_probes(root.fork("probes"), workload, set); !probes.empty()) world.workload["probes"] = std::move(probes);
+  if (focus == "K" && !probes::may_lose_records(set)) world.workload["probes"] = {"streams-group"};
   plan::Plan mix = overrides.plan ? *overrides.plan
                                   : draw_faults(root.fork("faults"), nodes, given.small || brief, focus, workloads.names,
                                                 workload.keys != workload::KeyMode::none);

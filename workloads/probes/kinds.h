@@ -10,7 +10,7 @@ namespace ordeal::probes {
 
 inline constexpr auto kProbeKinds =
     std::to_array<std::string_view>({"classic-group", "consumer-group", "share-group", "share-partition", "log",
-                                     "transactions", "admin", "offset-expiry", "table"});
+                                     "transactions", "admin", "offset-expiry", "table", "streams-group"});
 
 int index_of(std::string_view kind);
 

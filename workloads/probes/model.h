@@ -43,6 +43,7 @@ std::unique_ptr<Model> make_classic_group_model(const ModelOptions& options);
 std::unique_ptr<Model> make_consumer_group_model(const ModelOptions& options);
 std::unique_ptr<Model> make_share_group_model(const ModelOptions& options);
 std::unique_ptr<Model> make_share_partition_model(const ModelOptions& options);
+std::unique_ptr<Model> make_streams_group_model(const ModelOptions& options);
 std::unique_ptr<Model> make_log_model(const ModelOptions& options);
 std::unique_ptr<Model> make_transaction_model(const ModelOptions& options);
 std::unique_ptr<Model> make_admin_model(const ModelOptions& options);

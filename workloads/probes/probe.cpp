@@ -18,7 +18,7 @@ constexpr Duration kRetryAfter = 150ms;
 constexpr std::array kFactories{
     make_classic_group_model, make_consumer_group_model, make_share_group_model, make_share_partition_model,
     make_log_model,           make_transaction_model,    make_admin_model,       make_offset_expiry_model,
-    make_table_model};
+    make_table_model,         make_streams_group_model};
 static_assert(kFactories.size() == kProbeKinds.size());
 
 }  // namespace
@@ -40,8 +40,9 @@ ConfigMap probe_settings() {
   ConfigMap settings{
       {"group.share.min.record.lock.duration.ms", "1000"}, {"group.share.record.lock.duration.ms", "1500"},
       {"group.share.partition.max.record.locks", "100"},   {"group.share.delivery.count.limit", "4"},
-      {"offsets.retention.check.interval.ms", "500"},      {"log.cleaner.backoff.ms", "1000"}};
-  for (const std::string prefix : {"group.consumer.", "group.share."}) {
+      {"offsets.retention.check.interval.ms", "500"},      {"log.cleaner.backoff.ms", "1000"},
+      {"group.streams.initial.rebalance.delay.ms", "100"}, {"group.streams.num.standby.replicas", "1"}};
+  for (const std::string prefix : {"group.consumer.", "group.share.", "group.streams."}) {
     settings.insert({{prefix + "min.session.timeout.ms", "1000"},
                      {prefix + "session.timeout.ms", "4000"},
                      {prefix + "min.heartbeat.interval.ms", "100"},

@@ -1,1 +1,1 @@
-ordeal_library(ordeal_coord_group ordeal_coord ordeal_replica ordeal_meta ordeal_wire ordeal_env ordeal_mutation ordeal_base ROOMS consumer share)
+ordeal_library(ordeal_coord_group ordeal_coord ordeal_replica ordeal_meta ordeal_wire ordeal_env ordeal_mutation ordeal_base ROOMS consumer share streams)

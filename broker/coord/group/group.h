@@ -96,6 +96,7 @@ struct Group {
   bool is(State wanted) const { return state == wanted; }
   // With both, a release that passes over consumer groups has made a classic one of it since.
   bool is_consumer() const { return consumer.exists() && !durable; }
+  bool is_streams() const { return is_consumer() && consumer.is_streams(); }
   bool has_consumers() const { return is_consumer() && !consumer.members().empty(); }
   bool is_leader(const std::string& member) const { return leader && *leader == member; }
   Member* member(const std::string& member_id);

@@ -73,6 +73,9 @@ class GroupCoordinator {
                                                                      Client client);
   env::Task<wire::ConsumerGroupDescribeResponse> describe_consumers(wire::ConsumerGroupDescribeRequest request);
 
+  env::Task<StreamsResult> streams_heartbeat(wire::StreamsGroupHeartbeatRequest request, Client client);
+  env::Task<wire::StreamsGroupDescribeResponse> describe_streams(wire::StreamsGroupDescribeRequest request);
+
   env::Task<wire::ShareGroupHeartbeatResponse> share_heartbeat(wire::ShareGroupHeartbeatRequest request, Client client);
   env::Task<wire::ShareGroupDescribeResponse> describe_shares(wire::ShareGroupDescribeRequest request);
   env::Task<wire::ReadShareGroupStateResponse> read_share_state(wire::ReadShareGroupStateRequest request);
@@ -100,7 +103,10 @@ class GroupCoordinator {
   // Without an authorizer everything is allowed: READ, DELETE, DESCRIBE, DESCRIBE_CONFIGS and ALTER_CONFIGS of a group.
   static constexpr std::int32_t kGroupOperations = 1 << 3 | 1 << 6 | 1 << 8 | 1 << 10 | 1 << 11;
 
-  const char* why_no_consumer_groups();  // nullptr: they are served
+  const char* why_not_served(Assigns assigns);  // nullptr: such groups are served
+  template <class Request, class Described>
+  env::Task<typename Request::Response> describe_each(Request request, Assigns assigns,
+                                                      Described (GroupShard::*describe_one)(const std::string&) const);
   template <class Response>
   using ShareDecision = std::function<Response(ShareGroups&, Batch&, const Now&)>;
   template <class Response>

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/base/invariant.h"
+#include "broker/coord/group/streams/tasks.h"
 
 namespace ordeal::coord::group {
 namespace {
@@ -32,8 +33,28 @@ void assert_assignment_consistent(const std::string& group_id, const ConsumerGro
   ORDEAL_INVARIANT("Reconciliation", current.revoking.empty() || current.progress == unrevoked,
                    "{}: {} has partitions to revoke, but is not waiting for that", group_id, id);
   if (current.epoch != target_epoch || current.progress == unrevoked) return;
-  ORDEAL_INVARIANT("Reconciliation", std::ranges::includes(group.target_of(id), partitions_of(current.assigned)),
-                   "{}: {} has entered epoch {} with a partition outside its target", group_id, id, target_epoch);
+  const Partitions& target = group.target_of(id);
+  for (const auto& [at, epoch] : current.assigned) {
+    const bool awaits_promotion =
+        group.is_streams() && current.progress == unreleased && target.contains(as_active(at));
+    ORDEAL_INVARIANT("Reconciliation", target.contains(at) || awaits_promotion,
+                     "{}: {} has entered epoch {} with a partition outside its target", group_id, id, target_epoch);
+  }
+}
+
+// The members of a process share a state directory per task, so only one of them may have it, in either role.
+void assert_one_copy_per_process(const std::string& group_id, const ConsumerGroup& group) {
+  std::map<TopicIdPartition, std::string> owners;
+  for (const auto& [id, member] : group.members()) {
+    const CurrentAssignment& current = group.assignment_of(id);
+    for (const HeldPartitions* tasks : {&current.assigned, &current.revoking}) {
+      for (const auto& [task, epoch] : *tasks) {
+        const std::string& owner = owners.try_emplace(as_standby(task, process_of(member)), id).first->second;
+        ORDEAL_INVARIANT("SingleOwner", owner == id, "{}: {} and {} are in one process, and both hold task {}_{}",
+                         group_id, owner, id, subtopology_of(task), task.partition);
+      }
+    }
+  }
 }
 
 template <class Value>
@@ -94,6 +115,7 @@ void assert_consistent(const std::string& group_id, const ConsumerGroup& group) 
   ORDEAL_INVARIANT("MemberEpochs", group.target_epoch().epoch <= group.epoch().epoch,
                    "{}: the target epoch {} is after the group epoch {}", group_id, group.target_epoch().epoch,
                    group.epoch().epoch);
+  if (group.is_streams()) assert_one_copy_per_process(group_id, group);
   std::set<std::string> instances;
   Partitions held;
   Partitions targeted;

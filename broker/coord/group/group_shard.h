@@ -44,6 +44,11 @@ struct Caller {
   std::function<bool(const std::string& topic)> may_read = {};  // empty if there is no restriction
 };
 
+struct StreamsResult {
+  wire::StreamsGroupHeartbeatResponse response;
+  std::vector<wire::InternalTopic> missing_topics;  // for the caller to create
+};
+
 class GroupShard final : public Shard {
  public:
   // `switches` and `catalog` outlive it.
@@ -68,6 +73,11 @@ class GroupShard final : public Shard {
   Effects consumer_heartbeat(const wire::ConsumerGroupHeartbeatRequest& request, const Caller& caller, Token token,
                              const Now& now);
   wire::ConsumerGroupDescribeResponse::DescribedGroup describe_consumers(const std::string& group_id) const;
+
+  // ---- Streams groups (shard_streams.cpp). The request is well-formed, and the reply is a StreamsResult.
+  Effects streams_heartbeat(const wire::StreamsGroupHeartbeatRequest& request, const Caller& caller, Token token,
+                            const Now& now);
+  wire::StreamsGroupDescribeResponse::DescribedGroup describe_streams(const std::string& group_id) const;
 
   // ---- Share groups. An id is that of one kind of group.
   ShareGroups& shares() { return shares_; }
@@ -148,10 +158,26 @@ class GroupShard final : public Shard {
   wire::ConsumerGroupHeartbeatResponse consumer_stays(Effects& out, Group& group,
                                                       const wire::ConsumerGroupHeartbeatRequest& request,
                                                       const Caller& caller, const Now& now);
-  wire::ConsumerGroupHeartbeatResponse consumer_leaves(Effects& out, Group& group,
+  // Returns the refusal, or nullopt if the member may join or stay. A static member replaces its predecessor.
+  std::optional<wire::ConsumerGroupHeartbeatResponse> admit(ConsumerChange& change, const ConsumerGroup& group,
+                                                            const wire::ConsumerGroupHeartbeatRequest& request,
+                                                            const std::string& member_id) const;
+  // Updates an admitted member, moves it towards its target, and writes the change.
+  static wire::ConsumerGroupHeartbeatResponse advance(Effects& out, ConsumerChange& change, Group& group,
+                                                      const wire::ConsumerGroupHeartbeatRequest& request,
+                                                      const std::string& member_id, const ConsumerMember& member,
+                                                      const Now& now);
+  void end_classic(Effects& out, Group& group, const Now& now) const;
+  StreamsResult streams_stays(Effects& out, Group& group, const wire::StreamsGroupHeartbeatRequest& request,
+                              const Caller& caller, const Now& now);
+  StreamsResult streams_leaves(Effects& out, Group& group, const wire::StreamsGroupHeartbeatRequest& request,
+                               const Now& now);
+  wire::ConsumerGroupHeartbeatResponse consumer_leaves(Effects& out, ConsumerChange& change, Group& group,
                                                        const wire::ConsumerGroupHeartbeatRequest& request,
                                                        const Now& now);
   void remove_consumers(Effects& out, Group& group, const std::set<std::string>& member_ids, const Now& now);
+  void remove_consumers(Effects& out, ConsumerChange& change, Group& group, const std::set<std::string>& member_ids,
+                        const Now& now);
   void watch_consumers(Group& group, const Now& now) const;
   void run_consumer_timers(Effects& out, Group& group, const Now& now);
   void consumers_not_written(Effects& out, Group& group, const Now& now) const;

@@ -66,6 +66,7 @@ struct TestCatalog final : Catalog {
   }
   std::uint64_t version() const override { return changes; }
   ConsumerGroupConfig config_of(const std::string&) const override { return config; }
+  ConsumerGroupConfig streams_config_of(const std::string&) const override { return config; }
   ShareGroupConfig share_config_of(const std::string&) const override { return share_config; }
 
   std::map<std::string, Topic, std::less<>> topics;

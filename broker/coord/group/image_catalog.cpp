@@ -18,6 +18,7 @@ ImageCatalog::ImageCatalog(const BrokerConfig& broker)
       changed_here_(broker.changed_here),
       changed_for_all_(broker.changed_for_all),
       defaults_(consumer_group_config(broker, {})),
+      streams_defaults_(streams_group_config(broker, {})),
       share_defaults_(share_group_config(broker, {})),
       image_(std::make_shared<meta::ClusterImage>()) {}
 
@@ -26,6 +27,7 @@ void ImageCatalog::reread_settings() {
   changed_here_ = broker_->changed_here;
   changed_for_all_ = broker_->changed_for_all;
   defaults_ = consumer_group_config(*broker_, {});
+  streams_defaults_ = streams_group_config(*broker_, {});
   share_defaults_ = share_group_config(*broker_, {});
 }
 
@@ -51,6 +53,11 @@ void ImageCatalog::each_topic(const std::function<void(const std::string&, const
 ConsumerGroupConfig ImageCatalog::config_of(const std::string& group_id) const {
   const auto own = image_->resource_configs().find({meta::kGroupResource, group_id});
   return own == image_->resource_configs().end() ? defaults_ : consumer_group_config(*broker_, own->second);
+}
+
+ConsumerGroupConfig ImageCatalog::streams_config_of(const std::string& group_id) const {
+  const auto own = image_->resource_configs().find({meta::kGroupResource, group_id});
+  return own == image_->resource_configs().end() ? streams_defaults_ : streams_group_config(*broker_, own->second);
 }
 
 ShareGroupConfig ImageCatalog::share_config_of(const std::string& group_id) const {

@@ -19,6 +19,7 @@ class ImageCatalog final : public Catalog {
   void each_topic(const std::function<void(const std::string&, const Uuid&)>& visit) const override;
   [[nodiscard]] std::uint64_t version() const override { return version_; }
   [[nodiscard]] ConsumerGroupConfig config_of(const std::string& group_id) const override;
+  [[nodiscard]] ConsumerGroupConfig streams_config_of(const std::string& group_id) const override;
   [[nodiscard]] ShareGroupConfig share_config_of(const std::string& group_id) const override;
   // Whether every broker is known to support that metadata level.
   [[nodiscard]] bool readable_by_all(std::int32_t level) const { return image_->level() >= level; }
@@ -26,7 +27,7 @@ class ImageCatalog final : public Catalog {
  private:
   const BrokerConfig* broker_;
   ConfigMap changed_here_, changed_for_all_;  // as last applied to the defaults
-  ConsumerGroupConfig defaults_;
+  ConsumerGroupConfig defaults_, streams_defaults_;
   ShareGroupConfig share_defaults_;
   meta::ImagePtr image_;
   std::uint64_t version_ = 1;

@@ -48,10 +48,10 @@ std::vector<wire::ListGroupsResponse::ListedGroup> GroupShard::list(const wire::
   std::vector<wire::ListGroupsResponse::ListedGroup> listed;
   for (const auto& [id, group] : groups_) {
     const bool classic = !group.is_consumer();
-    const std::string type = classic ? "classic" : "consumer";
+    const std::string type = classic ? "classic" : group.is_streams() ? "streams" : "consumer";
     const std::string_view state = classic ? state_name(group.state) : group.consumer.state_name();
     if (!asked_for(request.types_filter, type) || !asked_for(request.states_filter, state)) continue;
-    listed.push_back({id, classic ? group.protocol_type : std::string(kConsumerProtocol), std::string(state), type});
+    listed.push_back({id, classic ? group.protocol_type : type, std::string(state), type});
   }
   for (const auto& [id, group] : shares_.all()) {
     if (is_share_group(id) && asked_for(request.types_filter, "share") && asked_for(request.states_filter, group.state_name()))

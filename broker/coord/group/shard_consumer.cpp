@@ -61,7 +61,8 @@ std::optional<ConsumerBeatResponse> why_not_join(const ConsumerBeat& request, co
   if (!known && std::cmp_greater_equal(group.members().size(), config.max_size) &&
       (owner == nullptr || switches.active(mutation::Bug::cgrp_full_refuses_successor))) {
     return error_response(wire::ErrorCode::group_max_size_reached,
-                          fmt::format("the group is full: group.consumer.max.size={}", config.max_size));
+                          fmt::format("the group is full: group.{}.max.size={}",
+                                      group.is_streams() ? "streams" : "consumer", config.max_size));
   }
   if (owner == nullptr) {
     const CurrentAssignment& current = group.assignment_of(request.member_id);
@@ -80,14 +81,10 @@ std::optional<ConsumerBeatResponse> why_not_join(const ConsumerBeat& request, co
 }
 
 ConsumerMember updated_from_request(ConsumerMember member, const ConsumerBeat& request, const Caller& caller) {
-  if (request.instance_id) member.instance_id = request.instance_id;
-  if (request.rack_id) member.rack_id = request.rack_id;
-  if (request.rebalance_timeout_ms != -1) member.rebalance_timeout_ms = request.rebalance_timeout_ms;
+  member.note(request, caller.client_id, caller.client_host);
   if (request.subscribed_topic_names) member.subscribe(*request.subscribed_topic_names);
   if (request.subscribed_topic_regex) member.pattern = request.subscribed_topic_regex;
   if (request.server_assignor) member.assignor = request.server_assignor;
-  member.client_id = caller.client_id;
-  member.client_host = caller.client_host;
   member.classic.reset();
   return member;
 }
@@ -104,13 +101,16 @@ Effects GroupShard::consumer_heartbeat(const ConsumerBeat& request, const Caller
   Effects out;
   const bool may_create = request.member_epoch == wire::kJoinEpoch && !is_share_group(request.group_id);
   Group* group = may_create ? &find_or_create(request.group_id) : find(request.group_id);
-  if (group == nullptr || (request.member_epoch != wire::kJoinEpoch && !group->is_consumer())) {
+  if (group == nullptr || group->is_streams() || (request.member_epoch != wire::kJoinEpoch && !group->is_consumer())) {
     answer(out, token, error_response(Code::group_id_not_found, "there is no consumer group " + request.group_id));
     return out;
   }
-  answer(out, token,
-         request.member_epoch < 0 ? consumer_leaves(out, *group, request, now)
-                                  : consumer_stays(out, *group, request, caller, now));
+  if (request.member_epoch < 0) {
+    ConsumerChange change = change_of(*group, now);
+    answer(out, token, consumer_leaves(out, change, *group, request, now));
+  } else {
+    answer(out, token, consumer_stays(out, *group, request, caller, now));
+  }
   settle(request.group_id);
   return out;
 }
@@ -126,14 +126,7 @@ ConsumerBeatResponse GroupShard::consumer_stays(Effects& out, Group& group, cons
                             fmt::format("{} stays a classic group: {}", group.id, taken.error().text));
   }
   const std::string member_id = request.member_id.empty() ? caller.fresh.to_string() : request.member_id;
-  const bool joins = request.member_epoch == wire::kJoinEpoch;
-  if (auto refusal = joins ? why_not_join(request, state, change.config(), switches_) : why_not_stay(request, state))
-    return std::move(*refusal);
-  if (joins && request.instance_id) {
-    const std::string* before = state.static_member(*request.instance_id);
-    if (before != nullptr && (*before != member_id || state.assignment_of(member_id).epoch == wire::kStaticLeaveEpoch))
-      change.replace(std::string(*before), member_id);
-  }
+  if (auto refusal = admit(change, state, request, member_id)) return std::move(*refusal);
   const ConsumerMember* known = state.member(member_id);
   ConsumerMember member = updated_from_request(known != nullptr ? *known : ConsumerMember{}, request, caller);
   if (request.subscribed_topic_regex && (known == nullptr || known->pattern != member.pattern)) {
@@ -141,18 +134,37 @@ ConsumerBeatResponse GroupShard::consumer_stays(Effects& out, Group& group, cons
       return error_response(Code::invalid_regular_expression, "SubscribedTopicRegex: " + valid.error().text);
   }
   member.denied = group.watch.subscriptions.denied(member, catalog_, caller.may_read);
+  if (upgrades) end_classic(out, group, now);
+  return advance(out, change, group, request, member_id, member, now);
+}
 
+std::optional<ConsumerBeatResponse> GroupShard::admit(ConsumerChange& change, const ConsumerGroup& group,
+                                                      const ConsumerBeat& request, const std::string& member_id) const {
+  if (request.member_epoch != wire::kJoinEpoch) return why_not_stay(request, group);
+  if (auto refusal = why_not_join(request, group, change.config(), switches_)) return refusal;
+  const std::string* before = request.instance_id ? group.static_member(*request.instance_id) : nullptr;
+  if (before != nullptr && (*before != member_id || group.assignment_of(member_id).epoch == wire::kStaticLeaveEpoch))
+    change.replace(std::string(*before), member_id);
+  return std::nullopt;
+}
+
+// The rest of the classic group is dropped once the log has accepted the change.
+void GroupShard::end_classic(Effects& out, Group& group, const Now& now) const {
+  send_waiting_back(out, group, now);
+  if (group.durable) out.batch.records.push_back(group_tombstone(group.id));
+  watch_consumers(group, now);
+}
+
+ConsumerBeatResponse GroupShard::advance(Effects& out, ConsumerChange& change, Group& group,
+                                         const ConsumerBeat& request, const std::string& member_id,
+                                         const ConsumerMember& member, const Now& now) {
+  const ConsumerGroup& state = group.consumer;
+  const bool joins = request.member_epoch == wire::kJoinEpoch;
   const CurrentAssignment before = state.assignment_of(member_id);
   const bool resubscribed = change.update(member_id, member);
   change.assign();
   const std::optional<Partitions> owned = owned_by(request);
   change.reconcile(member_id, owned, resubscribed);
-  if (upgrades) {
-    // The rest of the classic group is dropped once the log has accepted this.
-    send_waiting_back(out, group, now);
-    if (group.durable) out.batch.records.push_back(group_tombstone(group.id));
-    watch_consumers(group, now);
-  }
   change.write(out);
 
   const CurrentAssignment& current = state.assignment_of(member_id);
@@ -161,7 +173,7 @@ ConsumerBeatResponse GroupShard::consumer_stays(Effects& out, Group& group, cons
   deadlines.sync = kForever;
   if (joins || (owned && *owned == partitions_of(before.assigned))) {
     deadlines.withdrawn.clear();
-  } else if (owned && !resubscribed) {
+  } else if (owned && !resubscribed && !state.is_streams()) {  // only librdkafka is known to need this
     for (const HeldPartitions* held : {&before.assigned, &before.revoking})
       for (const auto& [partition, epoch] : *held)
         if (!current.given_in(partition)) deadlines.withdrawn.insert(partition);
@@ -180,15 +192,14 @@ ConsumerBeatResponse GroupShard::consumer_stays(Effects& out, Group& group, cons
   return response;
 }
 
-ConsumerBeatResponse GroupShard::consumer_leaves(Effects& out, Group& group, const ConsumerBeat& request,
-                                                 const Now& now) {
+ConsumerBeatResponse GroupShard::consumer_leaves(Effects& out, ConsumerChange& change, Group& group,
+                                                 const ConsumerBeat& request, const Now& now) {
   const Code known = group.consumer.check_member(request.member_id, request.instance_id);
   if (known != Code::none) return no_member(known, request);
   if (request.member_epoch == wire::kLeaveEpoch) {
-    remove_consumers(out, group, {request.member_id}, now);
+    remove_consumers(out, change, group, {request.member_id}, now);
   } else {
     // Its assignment is reserved for its successor until its session expires.
-    ConsumerChange change = change_of(group, now);
     CurrentAssignment retained = group.consumer.assignment_of(request.member_id);
     retained.epoch = wire::kStaticLeaveEpoch;
     retained.revoking.clear();
@@ -203,6 +214,11 @@ ConsumerBeatResponse GroupShard::consumer_leaves(Effects& out, Group& group, con
 void GroupShard::remove_consumers(Effects& out, Group& group, const std::set<std::string>& member_ids, const Now& now) {
   if (member_ids.empty()) return;
   ConsumerChange change = change_of(group, now);
+  remove_consumers(out, change, group, member_ids, now);
+}
+
+void GroupShard::remove_consumers(Effects& out, ConsumerChange& change, Group& group,
+                                  const std::set<std::string>& member_ids, const Now& now) {
   for (const std::string& member_id : member_ids) change.remove(member_id);
   if (may_downgrade(change, group)) {
     downgrade(out, change, group, true, now);
@@ -218,14 +234,23 @@ std::set<std::string> GroupShard::consumed_by(const Group* group) const {
 }
 
 ConsumerChange GroupShard::change_of(Group& group, const Now& now) const {
-  return {group.id, group.consumer, group.watch, catalog_, switches_, now.wall};
+  return {group.id,
+          group.consumer,
+          group.watch,
+          catalog_,
+          switches_,
+          now,
+          group.is_streams() ? Assigns::tasks : Assigns::partitions};
 }
 
 // Gives members without a deadline the full timeout, and removes the deadlines of former members.
 void GroupShard::watch_consumers(Group& group, const Now& now) const {
   std::erase_if(group.watch.deadlines,
                 [&](const auto& entry) { return group.consumer.member(entry.first) == nullptr; });
-  const Duration session = catalog_.config_of(group.id).session_timeout;
+  std::erase_if(group.watch.streams.offsets,
+                [&](const auto& entry) { return group.consumer.member(entry.first) == nullptr; });
+  const Duration session =
+      (group.is_streams() ? catalog_.streams_config_of(group.id) : catalog_.config_of(group.id)).session_timeout;
   for (const auto& [id, member] : group.consumer.members()) {
     const auto [entry, fresh] = group.watch.deadlines.try_emplace(id);
     if (!fresh) continue;
@@ -271,7 +296,10 @@ Status GroupShard::replay_consumer(const ConsumerKey& key, const std::optional<B
   Group& group = find_or_create(key.group);
   ORDEAL_TRY(group.consumer.replay(key, value));
   if (value && loaded_) group.forget_classic();
-  if (!value && key.kind == ConsumerKey::Kind::member) group.watch.deadlines.erase(key.member);
+  if (!value && key.kind == ConsumerKey::Kind::member) {
+    group.watch.deadlines.erase(key.member);
+    group.watch.streams.offsets.erase(key.member);
+  }
   if (!group.consumer.exists()) {
     group.watch = {};
     settle(key.group);
@@ -282,7 +310,7 @@ Status GroupShard::replay_consumer(const ConsumerKey& key, const std::optional<B
 wire::ConsumerGroupDescribeResponse::DescribedGroup GroupShard::describe_consumers(const std::string& group_id) const {
   using Response = wire::ConsumerGroupDescribeResponse;
   const Group* group = find(group_id);
-  if (group == nullptr || !group->is_consumer()) {
+  if (group == nullptr || !group->is_consumer() || group->is_streams()) {
     return {.error_code = Code::group_id_not_found,
             .error_message = "there is no consumer group " + group_id,
             .group_id = group_id};

@@ -39,9 +39,10 @@ Effects GroupShard::join(const wire::JoinGroupRequest& request, const Caller& ca
   } else if (session < config_.min_session_timeout || session > config_.max_session_timeout) {
     ORDEAL_MARK("group.session_timeout_refused");
     refuse(Code::invalid_session_timeout);
-  } else if (is_share_group(request.group_id)) {
+  } else if (const Group* known = find(request.group_id);
+             is_share_group(request.group_id) || (known != nullptr && known->is_streams() && known->has_consumers())) {
     refuse(Code::inconsistent_group_protocol);
-  } else if (find(request.group_id) == nullptr && !request.member_id.empty()) {
+  } else if (known == nullptr && !request.member_id.empty()) {
     refuse(Code::unknown_member_id);
   } else if (Group& group = find_or_create(request.group_id); group.has_consumers()) {
     answer(out, token, join_consumers(out, group, request, caller, now));

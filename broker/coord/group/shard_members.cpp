@@ -114,7 +114,7 @@ Effects GroupShard::leave(const wire::LeaveGroupRequest& request, Token token, c
   Effects out;
   wire::LeaveGroupResponse response;
   Group* group = find(request.group_id);
-  if (group != nullptr && group->is_consumer()) {
+  if (group != nullptr && group->is_consumer() && !group->is_streams()) {
     answer(out, token, leave_consumers(out, *group, request, now));
     settle(request.group_id);
     return out;

@@ -4,6 +4,7 @@
 #include "broker/base/mark.h"
 #include "broker/coord/group/group_invariants.h"
 #include "broker/coord/group/group_shard.h"
+#include "broker/coord/group/streams/tasks.h"
 #include "broker/wire/consumer_protocol.h"
 
 namespace ordeal::coord::group {
@@ -15,6 +16,13 @@ namespace {
 
 wire::ErrorCode in_another_epoch(const ConsumerMember& member) {
   return member.classic ? wire::ErrorCode::illegal_generation : wire::ErrorCode::stale_member_epoch;
+}
+
+// Returns the id under which the topic's partitions are assigned: its own, or that of the tasks that read it.
+Uuid assigned_as(const ConsumerGroup& group, const Catalog& catalog, const std::string& topic) {
+  if (!group.is_streams()) return catalog.topic(topic).value_or(Catalog::Topic{}).id;
+  const auto reader = reader_of(group.topology(), topic);
+  return reader ? active_task(*reader, 0).topic : Uuid{};
 }
 
 // Returns true if a classic member reported in its last JoinGroup that it owns the partition.
@@ -51,10 +59,11 @@ wire::ErrorCode GroupShard::fence_consumer_commit(const Group& of, const Request
   for (const auto& topic : request.topics) {
     // A classic member that was removed is taken in again by its JoinGroup, and believes that it has kept its partitions.
     if (epoch == current.epoch && !std::ranges::binary_search(member->topics, topic.name)) continue;
-    const auto known = catalog_.topic(topic.name);
+    const Uuid id = assigned_as(group, catalog_, topic.name);
     for (const auto& partition : topic.partitions) {
-      const auto given = known ? current.given_in({known->id, partition.partition_index}) : std::nullopt;
+      const auto given = current.given_in({id, partition.partition_index});
       if (given && *given <= epoch) continue;
+      if (group.is_streams() && switches_.active(mutation::Bug::strm_commit_any_task)) continue;
       // As in a classic group, a member in its epoch may commit late for a partition that it has given up.
       if (epoch == current.epoch && !transactional && !claimed_by(*member, {topic.name, partition.partition_index}))
         continue;

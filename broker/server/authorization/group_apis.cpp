@@ -1,4 +1,4 @@
-// The rights that classic groups, consumer groups and share groups require.
+// The rights that classic groups, consumer groups, share groups and streams groups require.
 #include "broker/server/authorization/denials.h"
 
 namespace ordeal::server {
@@ -44,6 +44,20 @@ bool reveals_topic(const Rights& rights, Member& member) {
   return reveals;
 }
 
+template <class Group>
+bool reveals_topics(const Rights& rights, Group& group) {
+  if constexpr (requires { group.topology; }) {
+    if (!group.topology || !group.topology->subtopologies) return false;
+    const auto is_hidden = [&](const std::string& name) { return !rights.sees_topic(name); };
+    return std::ranges::any_of(*group.topology->subtopologies,
+                               [&](const auto& one) { return std::ranges::any_of(wire::topics_of(one), is_hidden); });
+  } else if constexpr (requires { group.assignment_epoch; }) {
+    return std::ranges::any_of(group.members, [&](auto& member) { return reveals_topic(rights, member); });
+  } else {
+    return false;  // the assignments of a classic group are opaque
+  }
+}
+
 template <class Response>
 Authorization<Response> authorize_describe(const Rights& rights, std::vector<std::string>& group_ids) {
   using Group = typename Response::DescribedGroup;
@@ -53,10 +67,8 @@ Authorization<Response> authorize_describe(const Rights& rights, std::vector<std
   return append(&Response::groups, std::move(failed), [&rights](Response& response) {
     for (Group& group : response.groups) {
       rights.access().restrict(group.authorized_operations, Resource::group, group.group_id);
-      if constexpr (!std::is_same_v<Response, wire::DescribeGroupsResponse>) {
-        if (std::ranges::any_of(group.members, [&](auto& member) { return reveals_topic(rights, member); }))
-          group = with_error(ErrorCode::topic_authorization_failed, Group{.group_id = group.group_id});
-      }
+      if (reveals_topics(rights, group))
+        group = with_error(ErrorCode::topic_authorization_failed, Group{.group_id = group.group_id});
     }
   });
 }
@@ -131,6 +143,22 @@ Authorization<wire::ConsumerGroupHeartbeatResponse> authorize(const Rights& righ
 Authorization<wire::ShareGroupHeartbeatResponse> authorize(const Rights& rights,
                                                            wire::ShareGroupHeartbeatRequest& request) {
   return authorize_heartbeat(rights, request);
+}
+
+// The handler checks the right to create internal topics, because a denial is only a status of the group.
+Authorization<wire::StreamsGroupHeartbeatResponse> authorize(const Rights& rights,
+                                                             wire::StreamsGroupHeartbeatRequest& request) {
+  ErrorCode error = rights.group(Operation::read, request.group_id);
+  for (const wire::Subtopology& subtopology : request.topology.value_or(wire::StreamsTopology{}).subtopologies)
+    for (const std::string& topic : wire::topics_of(subtopology))
+      if (!denied(error)) error = rights.topic(Operation::describe, topic);
+  if (!denied(error)) return {};
+  return {wire::StreamsGroupHeartbeatResponse{.error_code = error}, {}};
+}
+
+Authorization<wire::StreamsGroupDescribeResponse> authorize(const Rights& rights,
+                                                            wire::StreamsGroupDescribeRequest& request) {
+  return authorize_describe<wire::StreamsGroupDescribeResponse>(rights, request.group_ids);
 }
 
 Authorization<wire::DescribeGroupsResponse> authorize(const Rights& rights, wire::DescribeGroupsRequest& request) {

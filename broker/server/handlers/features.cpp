@@ -27,7 +27,8 @@ std::vector<Feature> features_of(const BrokerConfig& config, const Call& call) {
                          {"group.version", 0, 1, 1},
                          {"kraft.version", 0, 1, 1},
                          {"metadata.version", 7, 32, 32},
-                         {"share.version", 0, 2, 2}};
+                         {"share.version", 0, 2, 2},
+                         {"streams.version", 0, 1, 1}};
   return offered(release_of(config, call.listener), own);
 }
 

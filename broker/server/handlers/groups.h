@@ -36,6 +36,7 @@ ORDEAL_FORWARD(ConsumerGroupHeartbeat, consumer_group_heartbeat, groups->consume
 ORDEAL_FORWARD(ConsumerGroupDescribe, consumer_group_describe, groups->describe_consumers)
 ORDEAL_FORWARD(ShareGroupHeartbeat, share_group_heartbeat, groups->share_heartbeat, client_of(call))
 ORDEAL_FORWARD(ShareGroupDescribe, share_group_describe, groups->describe_shares)
+ORDEAL_FORWARD(StreamsGroupDescribe, streams_group_describe, groups->describe_streams)
 ORDEAL_FORWARD(OffsetCommit, offset_commit, groups->commit, call.version)
 ORDEAL_FORWARD(TxnOffsetCommit, txn_offset_commit, groups->commit_in_transaction, call.version)
 ORDEAL_FORWARD(OffsetFetch, offset_fetch, groups->fetch, call.version)
@@ -48,6 +49,9 @@ ORDEAL_FORWARD(EndTxn, end_txn, transactions->end, call.version)
 ORDEAL_FORWARD(DescribeTransactions, describe_transactions, transactions->describe)
 ORDEAL_FORWARD(ListTransactions, list_transactions, transactions->list)
 #undef ORDEAL_FORWARD
+
+env::Task<wire::StreamsGroupHeartbeatResponse> streams_group_heartbeat(Services& services, const Call& call,
+                                                                       wire::StreamsGroupHeartbeatRequest request);
 
 // NOLINTNEXTLINE(cppcoreguidelines-avoid-reference-coroutine-parameters): the services and the call outlive the request
 inline env::Task<wire::SyncGroupResponse> sync_group(Services& services, const Call& call,

@@ -45,10 +45,6 @@ constexpr std::array kUnserved = {
     UnservedApi{86, "DeleteShareGroupState", versions(0, 0), 0, "s[u[4]]", "[1:$0[1:$0em]]"},
     UnservedApi{87, "ReadShareGroupStateSummary", versions(0, 0), 0, "s[u[44]]", "[1:$0[1:$0em448]]"},
     UnservedApi{87, "ReadShareGroupStateSummary", versions(1, 1), 0, "s[u[44]]", "[1:$0[1:$0em4484]]"},
-    UnservedApi{88, "StreamsGroupHeartbeat", versions(0, 0), 0, "", "tems4444NNNN4N"},
-    UnservedApi{88, "StreamsGroupHeartbeat", versions(1, 1), 0, "", "tems444-NNNN14N"},
-    UnservedApi{89, "StreamsGroupDescribe", versions(0, 0), 0, "(s)", "t[0:em$0s44xao]"},
-    UnservedApi{89, "StreamsGroupDescribe", versions(1, 1), 0, "(s)", "t[0:em$0s44xaox1n]"},
     UnservedApi{93, "StreamsGroupTopologyDescriptionUpdate", versions(0, 0), 0, "", "tem"},
     UnservedApi{94, "UnregisterController", versions(0, 0), 0, "", "tem"},
 };

@@ -28,6 +28,7 @@
 #include "broker/wire/messages/share_offsets.h"
 #include "broker/wire/messages/share_records.h"
 #include "broker/wire/messages/share_state.h"
+#include "broker/wire/messages/streams_groups.h"
 #include "broker/wire/messages/topic_partitions.h"
 #include "broker/wire/messages/topics.h"
 #include "broker/wire/messages/transactions.h"

@@ -1,7 +1,7 @@
 name: moves
 description: >-
   Reassigns replicas to another broker and back during kills, pauses and network partitions, while consumers fetch from
-  the replica in their rack.
+  the replica in their rack. Any two verified faults suffice for a pass, so check in the verdict that reassignments are among them.
 cluster:
   nodes: 4
   config: {replica.selector.class: org.apache.kafka.common.replica.RackAwareReplicaSelector}

@@ -14,13 +14,11 @@
 namespace ordeal::nemesis {
 namespace {
 
-const char* tls_error() { return ERR_error_string(ERR_get_error(), nullptr); }
-
-SslContext tls_context(const std::filesystem::path& directory, const char* identity) {
-  SslContext context(SSL_CTX_new(TLS_method()));
-  ORDEAL_CHECK(context != nullptr, "{}", tls_error());
+openssl::Context tls_context(const std::filesystem::path& directory, const char* identity) {
+  openssl::Context context(SSL_CTX_new(TLS_method()));
+  ORDEAL_CHECK(context != nullptr, "{}", openssl::take_error());
   const auto require = [](bool is_loaded, const std::filesystem::path& file) {
-    if (!is_loaded) throw std::runtime_error(fmt::format("{}: {}", file.string(), tls_error()));
+    if (!is_loaded) throw std::runtime_error(fmt::format("{}: {}", file.string(), openssl::take_error()));
   };
   const std::filesystem::path authorities = directory / "ca.pem";
   require(SSL_CTX_load_verify_file(context.get(), authorities.c_str()) == 1, authorities);
@@ -38,8 +36,8 @@ SslContext tls_context(const std::filesystem::path& directory, const char* ident
 }
 
 TlsSocket tls_socket(SSL_CTX* context, int socket, void (*set_role)(SSL*)) {
-  Ssl ssl(SSL_new(context));
-  ORDEAL_CHECK(ssl && SSL_set_fd(ssl.get(), socket) == 1, "{}", tls_error());
+  openssl::Ssl ssl(SSL_new(context));
+  ORDEAL_CHECK(ssl && SSL_set_fd(ssl.get(), socket) == 1, "{}", openssl::take_error());
   set_role(ssl.get());
   return TlsSocket(std::move(ssl));
 }

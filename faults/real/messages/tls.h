@@ -4,22 +4,14 @@
 // presented, or none, so principals and ACLs apply as they do without the proxy.
 #pragma once
 
-#include <openssl/ssl.h>
 #include <sys/types.h>
 
 #include <filesystem>
-#include <memory>
 
 #include "broker/base/bytes.h"
+#include "broker/base/openssl.h"
 
 namespace ordeal::nemesis {
-
-struct TlsDeleter {
-  void operator()(SSL* ssl) const { SSL_free(ssl); }
-  void operator()(SSL_CTX* context) const { SSL_CTX_free(context); }
-};
-using Ssl = std::unique_ptr<SSL, TlsDeleter>;
-using SslContext = std::unique_ptr<SSL_CTX, TlsDeleter>;
 
 // One socket. receive() and send() return what recv(2) and send(2) return, and set errno as they do.
 class TlsSocket {
@@ -27,7 +19,7 @@ class TlsSocket {
   enum class Handshake : std::uint8_t { done, pending, failed };
 
   TlsSocket() = default;  // for a socket without TLS
-  explicit TlsSocket(Ssl ssl) : ssl_(std::move(ssl)) {}
+  explicit TlsSocket(openssl::Ssl ssl) : ssl_(std::move(ssl)) {}
   explicit operator bool() const { return ssl_ != nullptr; }
 
   Handshake shake_hands();
@@ -42,7 +34,7 @@ class TlsSocket {
  private:
   ssize_t as_system_call(int result);
 
-  Ssl ssl_;
+  openssl::Ssl ssl_;
 };
 
 class TlsKeys {
@@ -54,9 +46,9 @@ class TlsKeys {
   [[nodiscard]] TlsSocket connect(int socket, const X509* presented) const;
 
  private:
-  SslContext of_broker_;
-  SslContext of_client_;
-  SslContext anonymous_;
+  openssl::Context of_broker_;
+  openssl::Context of_client_;
+  openssl::Context anonymous_;
 };
 
 }  // namespace ordeal::nemesis

@@ -28,6 +28,8 @@ script:
   - hold: {as: heartbeats, api: BrokerHeartbeat, from: first, count: 1000}
   - {wait: "leads(second, t/0) and isr(t/0) == {second}", message: its successor leads alone}
   - release: heartbeats
+  # Until then, the client could append the same records at both leaders, and none would be lost.
+  - {wait: "not leads(first, t/0)", message: the deposed leader has resigned}
   - send: {topic: t, count: 3}
   - {wait: "acked() == 6 and not fenced(first)", message: it has acknowledged records that the others lack}
   - delay: {as: response, api: AlterPartition, reply: true, from: controller(), to: first, by: 1ms, count: 1000}

@@ -27,7 +27,7 @@ GRANTS = {name: (operation, (TOPIC, GROUP, CLUSTER, TRANSACTION)) for operation,
 }
 USERS = (ADMIN, *GRANTS, "prefixed")
 AT_OLDEST_VERSION = ("no_acl", "no_topics")
-LEFT_OUT = re.compile("ApiVersions|DelegationToken|Streams|Telemetry|ShareGroupState")  # open to all, or not advertised
+LEFT_OUT = re.compile("ApiVersions|DelegationToken|TopologyDescription|Telemetry|ShareGroupState")  # open to all, or not advertised
 REQUESTS = {"DescribeAcls": {"PrincipalFilter": "User:prefixed"}}  # other cases create ACLs concurrently
 
 

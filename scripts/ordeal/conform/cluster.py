@@ -33,6 +33,7 @@ SETTINGS = {
     "transaction.abort.timed.out.transaction.cleanup.interval.ms": "200",
     "replica.selector.class": "org.apache.kafka.common.replica.RackAwareReplicaSelector",
 }
+RETURN_POLL_S, EXIT_POLL_S = 0.2, 0.01  # only the first opens connections
 
 
 def spec_of(target: str, nodes: int, options: dict[str, str]) -> Spec:
@@ -85,7 +86,7 @@ class Cluster:
         while self.failure():
             if time.monotonic() > deadline:
                 return False
-            time.sleep(0.2)
+            time.sleep(RETURN_POLL_S)
         return True
 
 
@@ -144,7 +145,7 @@ class Started(Cluster):
             return ""
         deadline = time.monotonic() + EXIT_S
         while not (exits := self.running.exits()) and time.monotonic() < deadline:
-            time.sleep(0.01)
+            time.sleep(EXIT_POLL_S)
         for node, event in exits.items():
             log = self.target.log(self.directory, node).read_text(errors="replace")
             lines = log.strip().splitlines()

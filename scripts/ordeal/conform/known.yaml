@@ -13,9 +13,17 @@
       generated/ApiVersions/NodeId=-1@5
     at: 1.ApiKeys[38]; 1.ApiKeys[39]; 1.ApiKeys[40]; 1.ApiKeys[41]
 
-"Not supported: streams groups (KIP-1071)":
+"Not supported: topology descriptions of streams groups (KIP-1331), for which Kafka needs a plug-in":
   - in: *apis
-    at: 1.ApiKeys[88]; 1.ApiKeys[89]; 1.ApiKeys[93]
+    at: 1.ApiKeys[93]
+
+"Not supported: the share coordinator APIs; the group coordinator stores the state of a share group":
+  - in: *apis
+    at: 1.ApiKeys[83]; 1.ApiKeys[84]; 1.ApiKeys[85]; 1.ApiKeys[86]; 1.ApiKeys[87]
+
+"Not supported: UnregisterController and `metadata.version` 33, which adds it; controllers have no registration apart from the voter set":
+  - in: *apis
+    at: 1.ApiKeys[94]
   - in: &levels
       generated/ApiVersions/plain@3-5
       generated/ApiVersions/tagged@3-5
@@ -25,32 +33,21 @@
       generated/ApiVersions/ClientSoftwareVersion=long@3,5
       generated/ApiVersions/ClientSoftwareVersion=unknown@3,5
       generated/ApiVersions/NodeId=-1@5
-    at: 1.FinalizedFeatures[streams.version]
-  - in: &ranges
-      generated/ApiVersions/plain@4-5
-      generated/ApiVersions/tagged@4-5
-      generated/ApiVersions/more@4-5
-      generated/ApiVersions/ClientSoftwareName=long@5
-      generated/ApiVersions/ClientSoftwareName=unknown@5
-      generated/ApiVersions/ClientSoftwareVersion=long@5
-      generated/ApiVersions/ClientSoftwareVersion=unknown@5
-      generated/ApiVersions/NodeId=-1@5
-    at: 1.SupportedFeatures[streams.version]
-
-"Not supported: the share coordinator APIs; the group coordinator stores the state of a share group":
-  - in: *apis
-    at: 1.ApiKeys[83]; 1.ApiKeys[84]; 1.ApiKeys[85]; 1.ApiKeys[86]; 1.ApiKeys[87]
-
-"Not supported: UnregisterController and `metadata.version` 33, which adds it; controllers have no registration apart from the voter set":
-  - in: *apis
-    at: 1.ApiKeys[94]
-  - in: *levels
     at: 1.SupportedFeatures[metadata.version].MaxVersion;
       1.FinalizedFeatures[metadata.version].MinVersionLevel; 1.FinalizedFeatures[metadata.version].MaxVersionLevel
 
 "A static member that repeats its join with the same member id is admitted; Kafka returns UNRELEASED_INSTANCE_ID, so a lost response is fatal":
   - in: consumers/a-static-member-is-succeeded@0-1
     at: 8.ErrorCode; 8.ErrorMessage; 8.MemberId; 8.MemberEpoch; 8.HeartbeatIntervalMs; 8.Assignment
+
+"The endpoint epoch of a streams group is a hash of its endpoints, so it is valid after a failover; Kafka counts in memory":
+  - in: streams/a-standby-task-is-promoted@1
+    at: 5.EndpointInformationEpoch; 6.EndpointInformationEpoch; 7.EndpointInformationEpoch; 10.EndpointInformationEpoch
+
+"A topology with a negative epoch or a repeated subtopology id gets STREAMS_INVALID_TOPOLOGY; Kafka returns UNKNOWN_SERVER_ERROR":
+  - in: generated/StreamsGroupHeartbeat/Topology.Epoch=-2@0-1 generated/StreamsGroupHeartbeat/Topology.Epoch=-1@0-1
+      generated/StreamsGroupHeartbeat/Topology.Subtopologies=twice@0-1
+    at: 1.ErrorCode; 1.ErrorMessage
 
 "The default of `log.flush.interval.messages` is 1":
   - in: settings/every-topic-key@1-4 generated/DescribeConfigs/Resources.ConfigurationKeys=empty@1,4

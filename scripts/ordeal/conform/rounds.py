@@ -97,7 +97,8 @@ class _Runner:
             suspects, failure = self._run_until_crash(left, concurrency)
             if suspects and not (self._restart() and [case for case in suspects if self._crashes_alone(case)]):
                 others = f" or {count(len(suspects) - 1, 'other test case')}" if len(suspects) > 1 else ""
-                self._note_crash(suspects, f"{failure} during this{others}" + ", but not when repeated alone" * (not done.is_broker_down))
+                alone = "" if done.is_broker_down else ", but not when repeated alone"
+                self._note_crash(suspects, f"{failure} during this{others}{alone}")
 
     def _crashes_alone(self, case: Case) -> bool:
         suspects, failure = ([], "") if self._done.is_broker_down else self._run_until_crash([case], 1)

@@ -362,6 +362,22 @@ ConsumerGroupDescribe:
   before: [{ConsumerGroupHeartbeat: *consumer, given: true}]
   with: {GroupIds: [$me]}
 
+StreamsGroupHeartbeat:
+  with: &streams_member
+    GroupId: $me
+    MemberId: AAAAAAAAAAAAAAAAAAAAAQ
+    RebalanceTimeoutMs: 5000
+    ProcessId: p
+    Topology: {Subtopologies: [{SubtopologyId: "0", SourceTopics: [$stage]}]}
+    ActiveTasks: []
+    StandbyTasks: []
+    WarmupTasks: []
+  values: {MemberEpoch: [-3], RackId: [" "]}
+
+StreamsGroupDescribe:
+  before: [{StreamsGroupHeartbeat: *streams_member, given: true}]
+  with: {GroupIds: [$me]}
+
 GetTelemetrySubscriptions:
   with: {}
 

@@ -15,7 +15,7 @@ from ordeal.kafka import codec, roles, schema
 from ordeal.kafka.primitives import Malformed
 from ordeal.terminal import Terminal
 
-SERVED = 64  # the number of APIs
+SERVED = 66  # the number of APIs
 
 
 def unexpected(result):

@@ -21,7 +21,7 @@ Result<std::string> to_pem(const env::TlsOptions::Store& store) {
   if (!parsed) return fail(parsed.error());
   if (store.key_password && !parsed->key)
     return fail(Errc::invalid_argument, store.name + ": it contains no private key");
-  return real::openssl::written([&](BIO* to) {
+  return openssl::written([&](BIO* to) {
     if (store.key_password) PEM_write_bio_PrivateKey(to, parsed->key.get(), nullptr, nullptr, 0, nullptr, nullptr);
     for (const auto& certificate : parsed->certificates) PEM_write_bio_X509(to, certificate.get());
   });

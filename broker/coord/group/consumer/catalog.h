@@ -1,4 +1,4 @@
-// The cluster metadata that consumer groups and share groups need: topics and group settings.
+// The cluster metadata that consumer, share and streams groups need: topics and group settings.
 #pragma once
 
 #include <cstdint>
@@ -31,6 +31,7 @@ class Catalog {
   // A positive number that changes whenever a topic is created, deleted or expanded.
   [[nodiscard]] virtual std::uint64_t version() const = 0;
   [[nodiscard]] virtual ConsumerGroupConfig config_of(const std::string& group_id) const = 0;
+  [[nodiscard]] virtual ConsumerGroupConfig streams_config_of(const std::string& group_id) const = 0;
   [[nodiscard]] virtual ShareGroupConfig share_config_of(const std::string& group_id) const = 0;
 
   // A pattern is shared for as long as it has an owner. A new one is `prepared`, or else compiled now.

@@ -13,6 +13,7 @@
 #include "broker/coord/group/consumer/catalog.h"
 #include "broker/coord/group/consumer/consumer_group.h"
 #include "broker/coord/group/consumer/subscriptions.h"
+#include "broker/coord/group/streams/streams_watch.h"
 #include "broker/coord/shard.h"
 #include "broker/mutation/mutation.h"
 
@@ -33,13 +34,16 @@ struct ConsumerWatch {
   Subscriptions subscriptions;
   std::uint64_t topics_seen = 0;  // the catalog version that the group epoch reflects
   Partitions overlooked;          // held but treated as free; only with a mutation
+  StreamsWatch streams;
 };
+
+enum class Assigns : std::uint8_t { partitions, tasks };  // a streams group assigns tasks
 
 class ConsumerChange {
  public:
   // All arguments must outlive this object.
   ConsumerChange(std::string group_id, ConsumerGroup& group, ConsumerWatch& watch, const Catalog& catalog,
-                 const mutation::Switches& switches, WallMs wall);
+                 const mutation::Switches& switches, const Now& now, Assigns assigns);
   ~ConsumerChange();
   ConsumerChange(const ConsumerChange&) = delete;
   ConsumerChange& operator=(const ConsumerChange&) = delete;
@@ -51,6 +55,7 @@ class ConsumerChange {
   void put(const std::string& member_id, const ConsumerMember& member);
   void put(const std::string& member_id, const Partitions& target);
   void put(const std::string& member_id, const CurrentAssignment& assignment);
+  void put(const Application& application);
   // Adds a member or updates its metadata. Returns true if its subscription changed.
   bool update(const std::string& member_id, const ConsumerMember& member);
   // A static member takes over the state of its predecessor.
@@ -70,6 +75,10 @@ class ConsumerChange {
 
  private:
   void set(ConsumerKey::Kind kind, const std::string& member_id, const std::optional<Bytes>& value);
+  [[nodiscard]] GroupEpoch with_current_topics(std::int32_t epoch) const;
+  [[nodiscard]] std::vector<Partitions> targets() const;  // in the order of the members
+  [[nodiscard]] bool must_wait_for(const TopicIdPartition& partition, const std::string& member_id) const;
+  void demote(const std::string& member_id, CurrentAssignment& next) const;
   [[nodiscard]] CurrentAssignment advanced(const std::string& member_id, const std::set<Uuid>& topics,
                                            const std::optional<Partitions>& owned) const;
 
@@ -79,7 +88,7 @@ class ConsumerChange {
   const Catalog* catalog_;
   const mutation::Switches* switches_;
   ConsumerGroupConfig config_;
-  WallMs wall_;
+  Now now_;
   std::map<ConsumerKey, std::optional<Bytes>> before_;
   std::vector<ConsumerKey> touched_;  // in order
   bool new_epoch_due_ = false;

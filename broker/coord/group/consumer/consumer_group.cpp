@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "broker/base/check.h"
+
 namespace ordeal::coord::group {
 namespace {
 
@@ -48,6 +50,8 @@ Status ConsumerGroup::replay(const ConsumerKey& key, const std::optional<Bytes>&
       return replay_into(epoch_, value);
     case ConsumerKey::Kind::target_epoch:
       return replay_into(target_epoch_, value);
+    case ConsumerKey::Kind::application:
+      return replay_into(application_, value);
     case ConsumerKey::Kind::target:
       return replay_into(targets_, key.member, value);
     case ConsumerKey::Kind::member:
@@ -81,6 +85,8 @@ std::optional<Bytes> ConsumerGroup::value_of(const ConsumerKey& key) const {
       return epoch_ ? std::optional(value_bytes(*epoch_)) : std::nullopt;
     case ConsumerKey::Kind::target_epoch:
       return target_epoch_ ? std::optional(value_bytes(*target_epoch_)) : std::nullopt;
+    case ConsumerKey::Kind::application:
+      return application_ ? std::optional(value_bytes(*application_)) : std::nullopt;
     case ConsumerKey::Kind::member:
       return bytes_in(members_, key.member);
     case ConsumerKey::Kind::target:
@@ -101,11 +107,17 @@ std::vector<ConsumerKey> ConsumerGroup::keys(const std::string& group_id) const 
   if (target_epoch_) all.push_back({ConsumerKey::Kind::target_epoch, group_id, ""});
   add(ConsumerKey::Kind::member, members_);
   if (epoch_) all.push_back({ConsumerKey::Kind::group_epoch, group_id, ""});
+  if (application_) all.push_back({ConsumerKey::Kind::application, group_id, ""});
   return all;
 }
 
 bool ConsumerGroup::exists() const {
-  return epoch_ || target_epoch_ || !members_.empty() || !targets_.empty() || !assignments_.empty();
+  return application_ || epoch_ || target_epoch_ || !members_.empty() || !targets_.empty() || !assignments_.empty();
+}
+
+const Application& ConsumerGroup::application() const {
+  ORDEAL_CHECK(application_.has_value());
+  return *application_;  // NOLINT(bugprone-unchecked-optional-access)
 }
 
 const ConsumerMember* ConsumerGroup::member(const std::string& member_id) const {
@@ -143,6 +155,7 @@ bool ConsumerGroup::stable() const {
 
 std::string_view ConsumerGroup::state_name() const {
   if (members_.empty()) return "Empty";
+  if (!epoch().is_ready) return "NotReady";
   if (epoch().epoch > target_epoch().epoch) return "Assigning";
   return stable() ? "Stable" : "Reconciling";
 }

@@ -30,6 +30,9 @@ class ConsumerGroup {
   [[nodiscard]] std::vector<ConsumerKey> keys(const std::string& group_id) const;
 
   [[nodiscard]] bool exists() const;
+  [[nodiscard]] bool is_streams() const { return application_.has_value(); }
+  [[nodiscard]] const Application& application() const;  // only of a streams group
+  [[nodiscard]] const wire::StreamsTopology& topology() const { return application().topology; }
   [[nodiscard]] GroupEpoch epoch() const { return epoch_.value_or(GroupEpoch{}); }
   [[nodiscard]] TargetEpoch target_epoch() const { return target_epoch_.value_or(TargetEpoch{}); }
   [[nodiscard]] const std::map<std::string, ConsumerMember>& members() const { return members_; }
@@ -41,7 +44,7 @@ class ConsumerGroup {
 
   [[nodiscard]] bool reconciled(const std::string& member_id) const;  // it has its target, in the target epoch
   [[nodiscard]] bool stable() const;                  // all members are reconciled, and the targets are current
-  [[nodiscard]] std::string_view state_name() const;  // Empty, Assigning, Reconciling or Stable
+  [[nodiscard]] std::string_view state_name() const;  // Empty, NotReady, Assigning, Reconciling or Stable
   // Returns the assignor in `offered` that most members request, or else the first.
   [[nodiscard]] const std::string& assignor(const std::vector<std::string>& offered) const;
 
@@ -52,6 +55,7 @@ class ConsumerGroup {
  private:
   void count_holder(const std::string& member_id, int by);
 
+  std::optional<Application> application_;
   std::optional<GroupEpoch> epoch_;
   std::optional<TargetEpoch> target_epoch_;
   std::map<std::string, ConsumerMember> members_;

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "broker/coord/group/stored_value.h"
+#include "broker/coord/group/streams/topology.h"
 
 namespace ordeal::coord::group {
 namespace stored {
@@ -13,10 +14,12 @@ namespace {
 struct Epoch {
   std::int32_t epoch = 0;
   std::int64_t beside = 0;
+  bool is_not_ready = false;
   template <class V>
   void visit(V& v) {
     v("epoch", epoch);
     v.tagged(0, "beside", beside, wire::kAllVersions);
+    v.tagged(10000, "is_not_ready", is_not_ready, wire::kAllVersions);
   }
 };
 
@@ -102,7 +105,8 @@ std::vector<wire::PartitionsOfTopic> by_topic(const Partitions& partitions) {
 }
 
 std::optional<ConsumerKey::Kind> ConsumerKey::kind_of(std::int16_t version) {
-  for (const Kind kind : {Kind::group_epoch, Kind::member, Kind::target_epoch, Kind::target, Kind::assignment}) {
+  for (const Kind kind :
+       {Kind::group_epoch, Kind::member, Kind::target_epoch, Kind::target, Kind::assignment, Kind::application}) {
     if (static_cast<std::int16_t>(kind) == version) return kind;
   }
   return std::nullopt;
@@ -130,9 +134,12 @@ std::optional<std::int32_t> CurrentAssignment::given_in(const TopicIdPartition& 
   return std::nullopt;
 }
 
-Bytes value_bytes(const GroupEpoch& value) { return stored::write(stored::Epoch{value.epoch, value.topics_hash}); }
+Bytes value_bytes(const GroupEpoch& value) {
+  return stored::write(stored::Epoch{value.epoch, value.topics_hash, !value.is_ready});
+}
 Bytes value_bytes(const TargetEpoch& value) { return stored::write(stored::Epoch{value.epoch, value.made_at}); }
 Bytes value_bytes(const ConsumerMember& value) { return stored::write(value); }
+Bytes value_bytes(const Application& value) { return stored::write(value); }
 Bytes value_bytes(const Partitions& value) { return stored::write(stored::Target{by_topic(value)}); }
 
 Bytes value_bytes(const CurrentAssignment& value) {
@@ -143,7 +150,7 @@ Bytes value_bytes(const CurrentAssignment& value) {
 Status read_value(ByteView bytes, GroupEpoch& value) {
   stored::Epoch read;
   ORDEAL_TRY(stored::read(bytes, read, "group epoch"));
-  value = {read.epoch, read.beside};
+  value = {read.epoch, read.beside, !read.is_not_ready};
   return {};
 }
 
@@ -159,6 +166,13 @@ Status read_value(ByteView bytes, ConsumerMember& value) {
   if (value.classic && value.classic->protocols.empty())
     return fail(Errc::corrupt, "consumer group member: a classic one without protocols");
   value.subscribe(std::move(value.topics));
+  return {};
+}
+
+Status read_value(ByteView bytes, Application& value) {
+  ORDEAL_TRY(stored::read(bytes, value, "streams topology"));
+  if (const auto why = why_invalid(value.topology)) return fail(Errc::corrupt, "streams topology: " + *why);
+  value.topology = sorted(std::move(value.topology));
   return {};
 }
 

@@ -2,6 +2,7 @@
 #include "broker/coord/group/consumer/subscriptions.h"
 
 #include "broker/coord/group/consumer/topic_pattern.h"
+#include "broker/coord/group/streams/topology.h"
 #include "broker/wire/codec.h"
 
 namespace ordeal::coord::group {
@@ -53,6 +54,10 @@ TopicSizes Subscriptions::of(const ConsumerGroup& group, const Catalog& catalog)
 
 std::set<std::string> subscribed_names(const ConsumerGroup& group, const Catalog& catalog) {
   std::set<std::string> names;
+  if (group.is_streams() && !group.members().empty()) {
+    for (const wire::Subtopology& subtopology : group.topology().subtopologies)
+      for (std::string& name : inputs_of(subtopology)) names.insert(std::move(name));
+  }
   for (const auto& [id, member] : group.members()) names.insert(member.topics.begin(), member.topics.end());
   for (const auto& [id, size] : Subscriptions().of(group, catalog)) {
     if (const auto topic = catalog.topic(id)) names.insert(topic->name);

@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-namespace ordeal::real::openssl {
+namespace ordeal::openssl {
 
 template <auto Free>
 struct Deleter {
@@ -45,4 +45,4 @@ std::string written(Write write) {
   return {data, data + size};
 }
 
-}  // namespace ordeal::real::openssl
+}  // namespace ordeal::openssl
