@@ -8,7 +8,7 @@ from ordeal import _moved
 
 _moved.install()
 
-__version__ = "0.3.0"  # CMakeLists.txt and pyproject.toml read this line
+__version__ = "0.4.0"  # CMakeLists.txt and pyproject.toml read this line
 __all__ = ["Broker", "Fault", "FaultNotFired", "OrdealError", "Property", "Verdict", "World", "check", "command", "read", "run", "sim"]
 
 TYPE_CHECKING = False  # the command line needs neither these nor `typing`

@@ -59,7 +59,7 @@ class Pace:
     def _sample(self, directory: Path) -> None:
         recent: deque[float] = deque(maxlen=WINDOW)
         with contextlib.suppress(OSError), tempfile.TemporaryFile(dir=directory, buffering=0) as file:  # the trial reports a full disk
-            while not self._closed.wait(SAMPLE_S * bool(recent)):
+            while not self._closed.wait(SAMPLE_S if recent else 0):
                 began = time.monotonic()
                 file.write(b"\0")
                 os.fdatasync(file)

@@ -15,7 +15,7 @@ from ordeal.app.running.sent_timeouts import SentTimeouts
 from ordeal.app.running.step_faults import StepFaults
 from ordeal.app.running.wire import rules_of
 from ordeal.interception.proxy import Requests
-from ordeal.situations.cluster import Roles
+from ordeal.kafka.client import Roles
 from ordeal.situations.outcomes import NotReached
 from ordeal.tail import Tail
 from ordeal.trial import warnings

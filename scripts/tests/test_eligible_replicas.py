@@ -3,8 +3,8 @@
 import pytest
 
 from ordeal.kafka import batches
+from ordeal.kafka.client import Partition
 from ordeal.kafka.compression import CODECS
-from ordeal.situations.cluster import Partition
 from ordeal.situations.replication import observations
 from ordeal.situations.replication.checks import PartitionChecks
 from ordeal.situations.replication.contents import Contents

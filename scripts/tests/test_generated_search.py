@@ -15,15 +15,16 @@ from test_harness_verdict import checked
 from ordeal.defects.finding import Finding
 from ordeal.errors import OrdealError
 from ordeal.kafka import batches, codec, compression, schema, versions
+from ordeal.kafka.client import Partition, Roles
 from ordeal.kafka.differences import ABSENT
 from ordeal.kafka.primitives import Malformed
+from ordeal.kafka.routing import Coordinator
 from ordeal.pace import Pace
 from ordeal.situations import catalog, choices, coordinators
 from ordeal.situations.clients.producers import Producer
-from ordeal.situations.cluster import Partition, Roles
-from ordeal.situations.episode import Coordinator
 from ordeal.situations.journal import FILE, Journal, read_events
 from ordeal.situations.outcomes import Violation
+from ordeal.situations.progress import Activity, FaultStatus
 from ordeal.situations.search import rules
 from ordeal.situations.search.cases import SUBJECTS
 from ordeal.situations.search.operations.administration import is_lost_credential
@@ -143,7 +144,7 @@ def test_each_verb_that_a_case_can_have_is_an_operation(clients):
 
 
 def offline_run():
-    cluster = SimpleNamespace(time_scale=1, brokers={}, pace=Pace(), closed=threading.Event(), failures_begun=0, failures_ended=0)
+    cluster = SimpleNamespace(time_scale=1, brokers={}, pace=Pace(), closed=threading.Event(), faults=FaultStatus())
     return Run(cluster, "run", 1, {}, None)
 
 
@@ -172,7 +173,7 @@ def test_a_deleted_topic_explains_only_its_own_value_where_none_is_set(expected,
 
 def test_a_mismatch_counts_while_a_broker_is_absent():
     run = offline_run()
-    run.cluster.failures_begun, run.mismatch_timeout_s = 1, 0.01
+    run.cluster.faults.begun, run.mismatch_timeout_s = 1, 0.01
     with pytest.raises(Difference) as raised:
         run.compare("Fetch", "read", lambda: {"record 0": "b"}, predicted={"record 0": "a"})
     assert (raised.value.expected, raised.value.found) == ("a", "b")
@@ -180,7 +181,7 @@ def test_a_mismatch_counts_while_a_broker_is_absent():
 
 def test_a_producer_id_may_return_only_to_its_transactional_id():
     response = SimpleNamespace(ok=lambda: {"ProducerId": 7, "ProducerEpoch": 0})
-    episode = SimpleNamespace(call=lambda *_: response, cluster=SimpleNamespace(producer_ids={}, is_foreign=False), shape={})
+    episode = SimpleNamespace(call=lambda *_: response, cluster=SimpleNamespace(activity=Activity(), is_foreign=False), shape={})
     Producer(episode, Coordinator("a", 1))
     Producer(episode, Coordinator("a", 1))
     for other in (Coordinator("b", 1), None):

@@ -1,6 +1,7 @@
 """Each known defect explains a violation only on its broker and releases, and within its bounds."""
 
 import dataclasses
+from datetime import datetime
 
 import pytest
 
@@ -17,7 +18,11 @@ RELOADING = "[ProducerStateManager partition=t-9] Reloading the producer state s
 DELETED = "Deleted producer state snapshot data/t-9/00000000000000000007.snapshot.deleted."
 LOADED = f"[partition=t-9] Loading producer state from snapshot file '/logs/t-9/{20:020}.snapshot'"
 CREATED = "Created log for partition t-0 in /logs/t-0 with properties {}"
-RECOVERED = "[LogLoader partition=t-0, dir=/logs] Recovering unflushed segment 0. 0 recovered for t-0."
+STARTED = "[KafkaRaftServer nodeId=1] Kafka Server started"
+DELETION = (
+    "2027-01-05T18:02:42,227 [UnifiedLog partition=t-0, dir=/logs] Incremented log start offset to 4 due to client delete records request"
+)
+RECOVERED = "2027-01-05T18:02:42,228 [LogLoader partition=t-0, dir=/logs] Recovering unflushed segment 0. 0 recovered for t-0."
 REJECTED = "for producer 1 at offset 25 in partition t-9: {} (incoming seq. number), 8 (current end sequence number)"
 
 
@@ -37,10 +42,10 @@ CASES = {
     "deleted-timestamp": (violation("wrong-lookup", Circumstance.DELETED_RECORD_COUNTED), [], "", ""),
     "deleted-divergence": (violation("hanging-transaction", Circumstance.DIVERGED_BELOW_START), [], "2.0.0", ""),
     "lost-credential": (violation("changed-response", Circumstance.CREDENTIAL_LOST), [], "3.4.1", ""),
-    "inherited-settings": (violation("wrong-metadata", Circumstance.SETTING_INHERITED), [], "3.2.3", ""),
+    "inherited-settings": (violation("wrong-metadata", Circumstance.SETTING_INHERITED, prefix="t"), [CREATED, STARTED], "3.2.3", ""),
     "lost-deletion": (
         Finding("wrong-log-content", "", circumstance=Circumstance.START_REGRESSED, prefix="t-", situation="s"),
-        [CREATED, RECOVERED],
+        [CREATED, DELETION, RECOVERED],
         "",
         "",
     ),
@@ -93,12 +98,48 @@ def test_a_defect_explains_nothing_without_its_evidence_or_beyond_its_properties
 
 @pytest.mark.parametrize(
     ("lines", "expected"),
-    [([CREATED, RECOVERED], "accepted"), ([CREATED], "new"), ([CREATED, RECOVERED.replace("t-0", "u-0")], "new"), ([], "accepted")],
+    [
+        ([CREATED, RECOVERED], "accepted"),
+        ([], "accepted"),
+        ([CREATED], "new"),
+        ([CREATED, RECOVERED.replace("t-0", "u-0")], "new"),
+        ([CREATED, RECOVERED.replace(",228", ",227")], "new"),
+        ([CREATED, RECOVERED, DELETION.replace(",227", ",229").replace("to 4", "to 5")], "new"),
+        ([CREATED, RECOVERED, DELETION.replace(",227", ",229").replace("to 4", "to 3")], "accepted"),
+    ],
 )
-def test_a_lost_deletion_needs_a_crash_of_every_replica(tmp_path, lines, expected):
+def test_a_lost_deletion_needs_a_later_crash_of_every_replica(tmp_path, lines, expected):
     (tmp_path / "nodes" / "2").mkdir(parents=True)
     (tmp_path / "nodes" / "2" / "broker.log").write_text("".join(f"{line}\n" for line in lines))
     assert outcome(tmp_path, *CASES["lost-deletion"][:2]) == expected
+
+
+@pytest.mark.parametrize(("seen_at", "expected"), [("42.227", "new"), ("42.229", "accepted"), ("43.001", "new")])
+def test_a_log_that_is_read_after_the_trial_counts_up_to_the_violation(tmp_path, seen_at, expected):
+    finding, lines = CASES["lost-deletion"][:2]
+    later = DELETION.replace("42,227", "43,000").replace("to 4", "to 5")
+    unix_s = datetime.fromisoformat(f"2027-01-05T18:02:{seen_at}Z").timestamp()
+    assert outcome(tmp_path, dataclasses.replace(finding, unix_s=unix_s), [*lines, later]) == expected
+
+
+@pytest.mark.parametrize(
+    ("lines", "offsets", "explained"),
+    [
+        ([REJECTED.format(0)] * 2, [24, 25], 8),  # the sequence numbers 1 to 8 at most have overtaken it
+        ([REJECTED.format(0)], [23, 24], 0),
+        ([REJECTED.format(0)], [25, 26], 0),
+        ([REJECTED.format(1)], [24, 25], 0),
+        ([REJECTED.format(0).replace("t-9", "t-1")], [24, 25], 0),
+    ],
+)
+def test_a_rejected_first_batch_explains_only_the_records_that_overtook_it(tmp_path, lines, offsets, explained):
+    explainer, finding = explainer_of(tmp_path, lines), Finding("int-nonmonotonic-send", "text", offsets={"t/9": offsets})
+    assert [explainer.explain(finding).defect for _ in range(10)].count("KAFKA-14359") == explained
+
+
+@pytest.mark.parametrize("lines", [[STARTED, CREATED], [CREATED.replace("t-0", "u-0"), STARTED]])
+def test_inherited_settings_need_a_restart_during_their_case(tmp_path, lines):
+    assert outcome(tmp_path, CASES["inherited-settings"][0], lines) == "new"
 
 
 @pytest.mark.parametrize(

@@ -8,9 +8,9 @@ import pytest
 
 from ordeal.commands import run
 from ordeal.errors import USAGE, OrdealError
+from ordeal.kafka.client import Partition, Roles
 from ordeal.situations import catalog, faults, rounds, settings
 from ordeal.situations.clients.logs import ended_by_repeated_marker
-from ordeal.situations.cluster import Partition, Roles
 from ordeal.situations.journal import Journal
 from ordeal.situations.outcomes import Violation
 from ordeal.situations.replication.checks import PartitionChecks

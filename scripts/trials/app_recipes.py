@@ -80,11 +80,18 @@ class Recipe:
 
 
 TOTALS, CHECKPOINTS = "--app-match none", "--app-resume checkpoints"
+STREAMS_GROUP = "group.protocol=streams"
 RECIPES = {
     "streams-sum": Recipe(streams, "sum", TOTALS, shows="is a sum per key"),
     "streams-sum-wrong": Recipe(streams, "sum --no-changelog", TOTALS, "app-state-lost", "The difference equals the amounts"),
     "streams-window": Recipe(streams, "window", shows="are windows"),
     "streams-window-wrong": Recipe(streams, "window --no-changelog", "", "app-lost-input", "has no output"),
+    "streams-group-sum": Recipe(streams, f"sum {STREAMS_GROUP}", TOTALS, shows="is a sum per key"),
+    "streams-group-sum-wrong": Recipe(
+        streams, f"sum --no-changelog {STREAMS_GROUP}", TOTALS, "app-state-lost", "The difference equals the amounts"
+    ),
+    "streams-group-window": Recipe(streams, f"window {STREAMS_GROUP}", shows="are windows"),
+    "streams-group-window-wrong": Recipe(streams, f"window --no-changelog {STREAMS_GROUP}", "", "app-lost-input", "has no output"),
     "flink": Recipe(flink, "EXACTLY_ONCE", shows="ignored rewound offsets"),
     "flink-wrong": Recipe(flink, "AT_LEAST_ONCE", CHECKPOINTS, "app-doubled-output", "resumed from a point before"),
     "spring": Recipe(spring, "", "--app-expect 1", shows="went to app-out-dlt"),

@@ -36,7 +36,8 @@ AREAS = {
     "offsets": ("Committed offsets", "probe-offset-expiry"),
     "membership": (
         "Groups",
-        "generated-classic-group generated-consumer-group generated-subscriptions probe-classic-group probe-consumer-group",
+        "generated-classic-group generated-consumer-group generated-subscriptions probe-classic-group probe-consumer-group "
+        "generated-streams-group probe-streams-group",
     ),
     "share-groups": ("Share groups", "generated-share-group generated-share-subscriptions probe-share-group probe-share-partition"),
     "topics": ("Administration", "generated-topics generated-admin probe-admin advertised-features"),

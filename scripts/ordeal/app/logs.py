@@ -157,7 +157,7 @@ class Logs:
             record = Record(batch, row["offset"], record_key, None, headers)
             if topic in self._input_topics:
                 record.ids = tuple(ids_in(record.headers.get(HEADER)))
-                record.flat_headers = (POISON_HEADER, None) * (POISON_HEADER in headers)
+                record.flat_headers = (POISON_HEADER, None) if POISON_HEADER in headers else ()
             else:
                 record.value = _bytes(row["value"])
             if topic not in (OFFSETS, TRANSACTIONS):

@@ -1,21 +1,23 @@
 """Reads the replica placement of a running cluster, and requests reassignments, throttles and elections."""
 
 import socket
-import time
+import weakref
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
 from ordeal.errors import OrdealError
 from ordeal.kafka import codec
-from ordeal.kafka.admin import Dial, Endpoint, call
+from ordeal.kafka.admin import Dial, Endpoint
+from ordeal.kafka.client import Client
+from ordeal.kafka.error_codes import RETRIABLE
+from ordeal.kafka.routing import Router
 
 Partition = tuple[str, int]
 Replicas = dict[Partition, list[int]]
 
 TOPIC, BROKER = 2, 4  # config resource types
 SET, DELETE = 0, 1
-RETRIABLE = (7, 41)  # REQUEST_TIMED_OUT, NOT_CONTROLLER
 UNKNOWN_TOPIC, ELECTION_NOT_NEEDED = 3, 84
 CONTROLLER_MS, TIMEOUT_S = 10_000, 60
 PARTITIONS_PER_REQUEST = 5_000  # Kafka's controller rejects a request that changes more than 10,000
@@ -51,34 +53,21 @@ def error_message(response: codec.Values) -> str:
 
 class Cluster:
     def __init__(self, bootstrap: list[Endpoint], dial: Dial = socket.create_connection):
-        self._bootstrap, self._dial = bootstrap, dial
-        self._brokers: dict[int, Endpoint] = {}
+        self._client = Client.of_bootstrap(bootstrap, dial, 1.5 * CONTROLLER_MS / 1000)
+        self._retry_s = 0  # once the cluster has responded, the loss of a broker is tolerated
+        weakref.finalize(self, self._client.close)
 
     def _request(self, name: str, version: int, request: codec.Values, broker: int | None = None) -> codec.Values:
-        """Sends a request to the given broker, or to any broker that responds.
-
-        Once the cluster has responded, failures are retried for TIMEOUT_S, so that the loss of a broker is tolerated.
-        """
-        until = time.monotonic() + (TIMEOUT_S if self._brokers else 0)
-        while True:
-            for at in [*self._brokers.values(), *self._bootstrap] if broker is None else [self._brokers[broker]]:
-                try:
-                    response = call(at, name, version, request, 1.5 * CONTROLLER_MS / 1000, self._dial)
-                except OrdealError as error:
-                    trouble = error.message
-                    continue
-                if not response.get("ErrorCode"):
-                    return response
-                trouble = error_message(response)
-                if response["ErrorCode"] not in RETRIABLE:
-                    raise OrdealError(f"{name} was rejected: {trouble}")
-            if time.monotonic() > until:
-                raise OrdealError(f"{name}: {trouble}")
-            time.sleep(0.5)
+        """Sends a request to the given broker, or to any broker that responds. The caller checks the errors of its parts."""
+        response = Router(self._client).request(broker, name, request, version, self._retry_s, lambda whole: whole.get("ErrorCode", 0))
+        if code := response.get("ErrorCode"):
+            raise OrdealError(f"{name}{'' if code in RETRIABLE else ' was rejected'}: {error_message(response)}")
+        return response
 
     def layout(self) -> Layout:
         seen = self._request("Metadata", 7, {"Topics": None})
-        self._brokers |= {broker["NodeId"]: (broker["Host"], broker["Port"]) for broker in seen["Brokers"]}
+        self._client.add_brokers(seen)
+        self._retry_s = TIMEOUT_S
         rows = {(topic["Name"], row["PartitionIndex"]): row for topic in seen["Topics"] for row in topic["Partitions"]}
         return Layout(
             {broker["NodeId"]: broker["Rack"] or "" for broker in seen["Brokers"]},

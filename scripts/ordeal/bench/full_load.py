@@ -36,6 +36,7 @@ KINDS = (
     "loop.busy",
     "trace.dropped",
 )
+SAMPLE_S, IDLE_CPU_S = 0.5, 0.1  # the brokers are idle if they use less CPU time in one sample
 
 
 def measure(directory: Path, preset: str, quick: bool, rounds: int, terminal: Terminal) -> dict[str, Any]:
@@ -101,8 +102,8 @@ def _quiet(cluster: Cluster) -> bool:
     until = time.monotonic() + QUIET_S
     while time.monotonic() < until:
         before = cluster.cpu_seconds()
-        time.sleep(0.5)
-        if cluster.cpu_seconds() - before < 0.1:
+        time.sleep(SAMPLE_S)
+        if cluster.cpu_seconds() - before < IDLE_CPU_S:
             return True
     return False
 
@@ -184,7 +185,8 @@ def show(terminal: Terminal, measurements: dict[str, Any]) -> None:
     titles = ("MB/s", "CPU s/GB", "leaders", "controllers", "loop stalled, ms", "machine, ms")
     terminal.line("\n" + _row("full load: 3 brokers, page cache", *titles))
     for run in measurements["runs"]:
-        name = f"{run['round']}: " * (measurements["runs"][-1]["round"] > 1) + f"{PARTITIONS} partitions, acks={run['acks']}"
+        of_round = f"{run['round']}: " if measurements["runs"][-1]["round"] > 1 else ""
+        name = f"{of_round}{PARTITIONS} partitions, acks={run['acks']}"
         still = "/".join(_still(one) for one in run["loop_stood_still"].values())
         speed, cost = f"{run['produce_mb_per_s']:.1f}", f"{run['broker_cpu_s_per_gb'] or 0:.2f}"
         terminal.line(

@@ -38,6 +38,8 @@ COLUMNS = {"start_ms": "start ms", "idle_mb": "idle MB", "loaded_mb": "loaded MB
            "warm_in_mb_per_s": "warm in", "warm_out_mb_per_s": "warm out", "installed_mb": "size MB"}  # fmt: skip
 Command = list[str | Path]
 Measurements = dict[str, Any]
+START_POLL_S = 0.001  # the resolution of the measured start
+STOP_S = 10
 
 
 @dataclass
@@ -180,12 +182,12 @@ def _running(candidate: Candidate, directory: Path) -> Iterator[tuple[int, int, 
             while not _serves(port):
                 if child.poll() is not None or time.monotonic() - began > START_S:
                     raise OrdealError(f"{candidate.name} did not start", f"its log: {paths.shown(directory / 'log')}")
-                time.sleep(0.001)
+                time.sleep(START_POLL_S)
             yield child.pid, port, time.monotonic() - began
         finally:
             child.terminate()
             with contextlib.suppress(subprocess.TimeoutExpired):
-                child.wait(10)
+                child.wait(STOP_S)
             child.kill()
     shutil.rmtree(directory)
 

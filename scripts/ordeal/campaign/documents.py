@@ -3,9 +3,10 @@
 import json
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Any
+from typing import Any, cast
 
 from ordeal import paths
+from ordeal.campaign.entries import Entry
 from ordeal.errors import OUTCOME_WORDS, OrdealError, usage
 
 Row = dict[str, Any]
@@ -37,7 +38,7 @@ def document(file: Path, **fields: type) -> Row:
     return _object(_text(file), paths.shown(file), fields)
 
 
-def ledger(file: Path) -> Iterator[Row]:
+def ledger(file: Path) -> Iterator[Entry]:
     """A line that an interrupted writer did not finish is no result, and its seed counts as not run."""
     for number, line in enumerate(_text(file).splitlines(), 1):
         if not line.strip() or (line.startswith("{") and line.count("{") > line.count("}")):
@@ -45,4 +46,4 @@ def ledger(file: Path) -> Iterator[Row]:
         row = _object(line, f"{paths.shown(file)}:{number}", {"seed": int, "exit": int, "commit": str})
         if row["exit"] not in OUTCOME_WORDS:
             raise _rejected(f"{paths.shown(file)}:{number}", f"{row['exit']} is not an exit code")
-        yield row
+        yield cast("Entry", row)

@@ -8,6 +8,7 @@ from xml.etree import ElementTree
 
 from ordeal import paths
 from ordeal.campaign.documents import Row
+from ordeal.campaign.entries import Entry
 from ordeal.errors import OUTCOME_WORDS, PASS, UNKNOWN, VIOLATION, worst
 from ordeal.printable import printable
 from ordeal.terminal import Terminal, count
@@ -15,7 +16,7 @@ from ordeal.terminal import Terminal, count
 LOST_INPUTS = "lost inputs, without a requested guarantee"
 
 
-def name_of(row: Row) -> str:
+def name_of(row: Entry) -> str:
     """The first property that was violated, and the assertion that reported it. Without one, the message without its numbers."""
     sentence = row.get("sentence") or row.get("error") or ""
     if not row.get("named"):
@@ -24,8 +25,8 @@ def name_of(row: Row) -> str:
     return f"{row['named']} at {place[0]}" if place else row["named"]
 
 
-def grouped(rows: Iterable[Row]) -> list[Row]:
-    by_name: dict[tuple[str, int], list[Row]] = defaultdict(list)
+def grouped(rows: Iterable[Entry]) -> list[Row]:
+    by_name: dict[tuple[str, int], list[Entry]] = defaultdict(list)
     for row in rows:
         if row["exit"] != PASS:
             by_name[name_of(row), row["exit"]].append(row)
@@ -43,7 +44,7 @@ def show(terminal: Terminal, found: list[Row]) -> None:
         terminal.lines(f"    {key}: {paths.shown(Path(finding[key]))}" for key in ("folder", "shrunk") if key in finding)
 
 
-def conclude(rows: Collection[Row], noun: str, directory: Path, terminal: Terminal, unmet: str = "", inconclusive_max: float = 0) -> Row:
+def conclude(rows: Collection[Entry], noun: str, directory: Path, terminal: Terminal, unmet: str = "", inconclusive_max: float = 0) -> Row:
     """Shows the findings and the totals, and writes junit.xml. `unmet` is a reason against a pass that no run has."""
     found, counts = grouped(rows), {word: sum(row["exit"] == code for row in rows) for code, word in OUTCOME_WORDS.items()}
     is_tolerated = 0 < counts[OUTCOME_WORDS[UNKNOWN]] <= inconclusive_max * len(rows)
@@ -51,7 +52,8 @@ def conclude(rows: Collection[Row], noun: str, directory: Path, terminal: Termin
     lossy = grouped(row | {"exit": VIOLATION, "named": LOST_INPUTS, "sentence": row["warning"]} for row in rows if row.get("warning"))
     write_junit(decisive + lossy, count(len(rows), noun), unmet or ("" if rows else "nothing was run"), directory)
     show(terminal, found + lossy)
-    terminal.lines([unmet] * bool(unmet))
+    if unmet:
+        terminal.lines([unmet])
     of_steps = _steps_of(rows)
     if of_steps:
         terminal.line(f"reached {len(of_steps['reached_steps'])} of {count(sum(map(len, of_steps.values())), 'step')}")
@@ -65,7 +67,7 @@ def conclude(rows: Collection[Row], noun: str, directory: Path, terminal: Termin
     return {"exit": code, **counts, "findings": found, **of_steps}
 
 
-def _steps_of(rows: Iterable[Row]) -> dict[str, list[str]]:
+def _steps_of(rows: Iterable[Entry]) -> dict[str, list[str]]:
     """Joins the shards of an application's steps. Each lists all steps, and whether it has reached them."""
     listed = [item for row in rows for item in row.get("steps", {}).items()]
     reached = {name for name, is_reached in listed if is_reached}

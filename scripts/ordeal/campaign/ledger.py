@@ -9,10 +9,11 @@ import re
 import time
 from collections.abc import Iterable
 from pathlib import Path
+from typing import cast
 
 from ordeal import facts, paths, runs
 from ordeal.campaign import documents
-from ordeal.campaign.documents import Row
+from ordeal.campaign.entries import Entry
 from ordeal.config.spec import Spec
 from ordeal.errors import HARNESS, VIOLATION, usage
 from ordeal.tail import Tail, append
@@ -30,7 +31,8 @@ class Ledger:
         rows = [{key: value for key, value in row.items() if value is not None or key not in ALWAYS} for row in Tail(file).read()]
         latest = str(rows[-1].get("campaign")) if rows else ""
         own = rows if latest.startswith(fingerprint) else []
-        self.rows = {row["job"]: row for row in own if row.get("campaign") == latest and row["exit"] != HARNESS and not row.get("repeat")}
+        usable = (row for row in own if row.get("campaign") == latest and row["exit"] != HARNESS and not row.get("repeat"))
+        self.rows = {row["job"]: cast("Entry", row) for row in usable}
         continues = bool(own)
         if own and wanted is not None:
             continues = not self.rows.keys() >= (keys := set(wanted))
@@ -40,7 +42,7 @@ class Ledger:
         failed = (row for row in rows if row.get("exit") == VIOLATION or row.get("code") == "differs")
         self.findings = {file.parent / Path(row["folder"]).name for row in failed if row.get("folder")}
 
-    def record(self, row: Row) -> None:
+    def record(self, row: Entry) -> None:
         self.rows[row["job"]] = row
         append(self.file, {"commit": self.commit, **dict.fromkeys(ALWAYS), **row, "campaign": self.id})
 

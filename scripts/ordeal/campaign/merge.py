@@ -7,6 +7,7 @@ from pathlib import Path
 from ordeal import paths
 from ordeal.campaign import documents, findings, shards
 from ordeal.campaign.documents import Row
+from ordeal.campaign.entries import Entry
 from ordeal.errors import HARNESS, usage, worst
 from ordeal.terminal import Terminal
 
@@ -34,20 +35,20 @@ def shards_in(directories: list[Path]) -> tuple[Row, list[Path]]:
     return whole, list(found)
 
 
-def _relocated(row: Row, shard: Path, out: Path) -> Row:
+def _relocated(row: Entry, shard: Path, out: Path) -> Entry:
     """A ledger has the paths of the machine that wrote it, and a stored run is always directly in its directory."""
-    name = Path(row.pop("folder", None) or "").name
+    name = Path(row.pop("folder", "") or "").name
     was_shrunk = row.pop("shrunk", None)
     if name in ("", "..") or not (shard / name).is_dir():
         return row
     run = Path(shutil.copytree(shard / name, out / name, symlinks=True, dirs_exist_ok=True))
-    shrunk = {"shrunk": str(run / "shrunk.yaml")} if was_shrunk else {}
+    shrunk: Entry = {"shrunk": str(run / "shrunk.yaml")} if was_shrunk else {}
     return row | {"folder": str(run), "again": f"{paths.COMMAND} replay {paths.shown(run)}"} | shrunk
 
 
 def merge(whole: Row, directories: list[Path], out: Path, terminal: Terminal) -> Row:
     seeds = whole.get("items") or range(whole["first"], whole["first"] + whole["seeds"])
-    runs: dict[object, tuple[Row, Path]] = {}
+    runs: dict[object, tuple[Entry, Path]] = {}
     for shard in directories:
         file, campaign = shard / whole["ledger"], documents.document(shard / shards.FILE).get("campaign")
         for row in documents.ledger(file) if file.exists() else ():

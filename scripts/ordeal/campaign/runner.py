@@ -13,6 +13,7 @@ from ordeal.arguments import positive, positive_duration
 from ordeal.campaign import findings, workers
 from ordeal.campaign.children import POLL_S
 from ordeal.campaign.documents import Row
+from ordeal.campaign.entries import Entry
 from ordeal.campaign.jobs import Job, Site
 from ordeal.campaign.ledger import Ledger
 from ordeal.config.spec import Spec
@@ -63,13 +64,13 @@ class Runner(contextlib.AbstractContextManager["Runner"]):
         return self.is_cut_short
 
     def run(
-        self, jobs: Iterable[Job], total: int = 0, trials: bool = False, timed: bool = True, refine: Callable[[Row], None] | None = None
-    ) -> Generator[Row, None, None]:
+        self, jobs: Iterable[Job], total: int = 0, trials: bool = False, timed: bool = True, refine: Callable[[Entry], None] | None = None
+    ) -> Generator[Entry, None, None]:
         """Yields outcomes as they arrive, or from the ledger. `refine` may change a new one before it is recorded.
 
         A job is taken only when it can start, so it may depend on earlier outcomes. Closing the generator ends the running jobs.
         """
-        running: set[futures.Future[Row]] = set()
+        running: set[futures.Future[Entry]] = set()
         waiting, progress = iter(jobs), Progress(total)
         site = Site(self.directory, self.terminal_of_trials, self.ledger.findings)
         with workers.connect(self.cluster, self.jobs or (1 if trials else build.jobs()), trials, site) as pool:
@@ -102,7 +103,7 @@ class Progress:
         self.total, self._done, self._began = total, 0, time.monotonic()
         self._findings: set[str] = set()
 
-    def add(self, row: Row) -> None:
+    def add(self, row: Entry) -> None:
         self._done += 1
         if row["exit"] != PASS:
             self._findings.add(findings.name_of(row))

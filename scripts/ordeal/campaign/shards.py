@@ -8,6 +8,7 @@ from typing import TypeVar
 from ordeal.arguments import shard_of
 from ordeal.campaign import findings
 from ordeal.campaign.documents import Row
+from ordeal.campaign.entries import Entry
 from ordeal.campaign.ledger import Ledger
 from ordeal.errors import usage
 from ordeal.terminal import count
@@ -30,16 +31,16 @@ def describe(ledger: Path, commit: str, options: list[str], every: Sequence[obje
     ledger.with_name(FILE).write_text(json.dumps(document | extent, indent=1) + "\n")
 
 
-def conclude(ledger: Ledger, options: Row, every: Sequence[str], results: list[Row]) -> None:
+def conclude(ledger: Ledger, options: Row, every: Sequence[str], results: list[Entry]) -> None:
     """For a campaign whose runs may be meant to fail. Each result has an `item`, and the `exit` code that this one alone would give."""
     found = findings.grouped(record(ledger, options, every, results))
     absent = sorted(set(of(options["shard"], every)) - {row["item"] for row in results})
-    findings.write_junit(found, count(len(results), "result"), f"not run: {', '.join(absent)}" * bool(absent), ledger.file.parent)
+    findings.write_junit(found, count(len(results), "result"), f"not run: {', '.join(absent)}" if absent else "", ledger.file.parent)
 
 
-def record(ledger: Ledger, options: Row, every: Sequence[str], results: list[Row]) -> list[Row]:
+def record(ledger: Ledger, options: Row, every: Sequence[str], results: list[Entry]) -> list[Entry]:
     """Returns such results as outcomes, and stores those of a shard for `ordeal merge`."""
-    rows = [{"seed": 0, "commit": ledger.commit, "named": row["item"]} | row for row in results]
+    rows = [Entry(seed=0, commit=ledger.commit, named=row["item"]) | row for row in results]
     if options["shard"]:
         (file := ledger.file.with_name(RESULTS)).write_text("".join(json.dumps(row) + "\n" for row in rows))
         describe(file, ledger.commit, [f"{key}={value}" for key, value in options.items() if key != "shard"], every)

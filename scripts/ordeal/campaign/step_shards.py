@@ -7,7 +7,7 @@ import shlex
 from ordeal.app.declared import steps
 from ordeal.arguments import shard_of, without
 from ordeal.campaign import findings, jobs, ledger, runner, shards
-from ordeal.campaign.documents import Row
+from ordeal.campaign.entries import Entry
 from ordeal.config.spec import Spec
 from ordeal.errors import usage
 from ordeal.terminal import Terminal
@@ -35,7 +35,7 @@ def run(spec: Spec, arguments: argparse.Namespace, terminal: Terminal) -> int:
     shards.describe(own.file, own.commit, without(shlex.split(spec.command)[1:], "--shard", "--seed"), every, own.id)
     with runner.Runner(own, arguments, terminal) as campaign:
         job = jobs.trial_job(f"shard-{shard.replace('/', '-of-')}", of_shard, _measure)
-        (row,) = campaign.run([job], trials=True, refine=lambda row: row.update(item=shard))
+        (row,) = campaign.run([job], trials=True, refine=lambda row: row.update({"item": shard}))
     found = findings.conclude([row], "trial", campaign.directory, terminal)
     if arguments.json:
         print(json.dumps(found | {"run": row["folder"], "directory": str(campaign.directory)}))
@@ -48,5 +48,5 @@ def _spec_of(spec: Spec, shard: str) -> Spec:
     return options.of_command(shlex.join([*words, f"--app-steps={','.join([*spec.app['steps'], shard])}"]))
 
 
-def _measure(trial: Trial) -> Row:
+def _measure(trial: Trial) -> Entry:
     return {"steps": {step["name"]: bool(step["reached"]) for step in verdict.load(trial.folder).get("app_steps", [])}}

@@ -10,6 +10,7 @@ from pathlib import Path
 
 from ordeal.campaign import availability, documents, findings
 from ordeal.campaign.documents import Row
+from ordeal.campaign.entries import Entry
 from ordeal.errors import OUTCOME_WORDS, VERDICT_CODES, usage
 
 SLOWER_BY, SLOWER_S, FAULTS_MIN = 1.5, 0.5, 3  # a median recovery time counts as slower only beyond all of these
@@ -58,13 +59,13 @@ def _commit(document: Row) -> str:
     return str(document.get("versions", {}).get("commit", "unknown"))
 
 
-def _began(row: Row, file: Path) -> float:
+def _began(row: Row | Entry, file: Path) -> float:
     """Copying a directory may change its file times, so the recorded time is preferred."""
     started = row.get("started")
     return time.mktime(time.strptime(started[:19], "%Y-%m-%dT%H:%M:%S")) if started else file.stat().st_mtime
 
 
-def _of_simulations(commit: str, began: float, rows: list[Row], marks: dict[str, int]) -> Summary:
+def _of_simulations(commit: str, began: float, rows: list[Entry], marks: dict[str, int]) -> Summary:
     found = Counter({finding["name"]: finding["runs"] for finding in findings.grouped(rows)})
     return Summary(commit, began, simulations=Counter(row["exit"] for row in rows), findings=found, marks=Counter(marks))
 

@@ -18,7 +18,7 @@ from typing import NamedTuple
 
 from ordeal import facts, paths, runs
 from ordeal.campaign import children
-from ordeal.campaign.documents import Row
+from ordeal.campaign.entries import Entry
 from ordeal.campaign.jobs import Job, Site
 from ordeal.errors import OrdealError, usage
 from ordeal.terminal import Terminal
@@ -28,9 +28,9 @@ HELP = "docs/guides/campaigns.md explains how to start the workers"
 
 
 class Workers(NamedTuple):
-    submit: Callable[[Job], futures.Future[Row]]
+    submit: Callable[[Job], futures.Future[Entry]]
     slots: Callable[[], int]
-    result: Callable[[futures.Future[Row]], Row] = futures.Future.result
+    result: Callable[[futures.Future[Entry]], Entry] = futures.Future.result
 
 
 @contextlib.contextmanager
@@ -49,8 +49,8 @@ def connect(address: str | None, jobs: int, trials: bool, site: Site) -> Iterato
                 stopped.set()
 
 
-def _completed(row: Row) -> futures.Future[Row]:
-    (future := futures.Future[Row]()).set_result(row)
+def _completed(row: Entry) -> futures.Future[Entry]:
+    (future := futures.Future[Entry]()).set_result(row)
     return future
 
 
@@ -80,7 +80,7 @@ def _build() -> str:
     return f"{versions['ordeal']} at {versions.get('commit', 'an unknown commit')}"
 
 
-def _on_worker(build: str, directory: str, trials: bool, job: Job) -> Row:
+def _on_worker(build: str, directory: str, trials: bool, job: Job) -> Entry:
     """An application's command may be relative to the driver's directory."""
     if _build() != build:
         raise usage(f"a worker has Ordeal {_build()}, but this is {build}", "install the same build everywhere, and restart the workers")
@@ -93,7 +93,7 @@ def _on_worker(build: str, directory: str, trials: bool, job: Job) -> Row:
         return row
 
 
-def _receive(site: Site, future: futures.Future[Row]) -> Row:
+def _receive(site: Site, future: futures.Future[Entry]) -> Entry:
     if (error := future.exception()) and not isinstance(error, OrdealError):
         raise OrdealError(f"the cluster could not run a job: {type(error).__name__}: {error}", HELP) from error
     if "archive" in (row := future.result()):
@@ -103,7 +103,7 @@ def _receive(site: Site, future: futures.Future[Row]) -> Row:
     return row
 
 
-def _in_process(job: Job, site: Site, directory: str = ".") -> Row:
+def _in_process(job: Job, site: Site, directory: str = ".") -> Entry:
     with tempfile.NamedTemporaryFile(prefix="ordeal-job-") as scratch:
         (file := Path(scratch.name)).write_bytes(pickle.dumps((job, site.out, site.keep)))
         done = children.run(["env", "-C", directory, *paths.python_running(__name__), file])

@@ -240,6 +240,7 @@ def _check(arguments, folder, terminal) -> dict:
     operations = judges.figures(arguments.preset, arguments.quick, f"--write={folder / 'histories'}")
     for alone in ("--transactions", "--live"):  # in a process of its own: its memory is measured
         operations += judges.figures(arguments.preset, arguments.quick, alone)
+    operations += judges.model_figures(arguments.preset, arguments.quick, folder / "histories" / "models")
     if arguments.versus:
         program = judges.build_porcupine(terminal)
         operations += judges.figures(arguments.preset, arguments.quick, f"--recorded={judges.recorded()}")

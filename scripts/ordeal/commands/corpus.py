@@ -30,7 +30,7 @@ def parser() -> Parser:
     p.add_argument("--against", metavar="BUILD", help="run the regression suite for leader epochs and replication on this build, which is written like a side of "
                         "`ordeal compare`: ordeal, a binary of it, or a Kafka version or directory with any patches")
     p.add_argument("--group", metavar="LETTER", action=Once, help="run only the bugs of this group: A (replication), B (idempotence), C (transactions), D (groups), E (disk), F "
-                        "(metadata), G (clients), H (consumer groups), I (share groups), J (authorization)")
+                        "(metadata), G (clients), H (consumer groups), I (share groups), J (authorization), K (streams groups)")
     p.add_argument("--bug", metavar="NAME", action=Once, help="run only this bug, given by id (A1, or KAFKA-7164 with --kafka or --against) or name (repl.truncate_to_hw)")
     p.add_argument("--search", action="store_true", help=f"also search for each bug with random seeds instead of its scenario, {corpus.SEARCHES} times; an interrupted "
                         "search resumes where it stopped")

@@ -64,7 +64,7 @@ def _show(terminal: Terminal, outcome: tools.Outcome) -> None:
         terminal.lines(outcome.output.rstrip("\n").split("\n"))
 
 
-def _as_json(outcome: tools.Outcome) -> dict:
+def _as_json(outcome: tools.Outcome) -> dict[str, object]:
     return {
         "tool": outcome.tool,
         "ok": outcome.ok,

@@ -11,7 +11,7 @@ from pathlib import Path
 from ordeal import paths
 from ordeal.arguments import positive_duration
 from ordeal.campaign import ledger, runner, shards
-from ordeal.campaign.documents import Row
+from ordeal.campaign.entries import Entry
 from ordeal.campaign.jobs import Job, Site
 from ordeal.cli import Parser
 from ordeal.errors import PASS, UNKNOWN, VIOLATION, usage, worst
@@ -61,7 +61,7 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
         return PASS
     built, planted = mutant_build.prepare(sample, arguments.revision, terminal) if sample or arguments.revision else (None, set())
     program = str(built / "ordeal-sim") if built else simulator.program()
-    rows: list[Row] = []
+    rows: list[Entry] = []
     own = ledger.OwnLedger("mutate", arguments.out, ledger.fingerprint([runner.identity_of(arguments), program], ()))
     first = own.new_seed if arguments.first is None else arguments.first
     options = ["--budget", f"{arguments.budget:g}s", "--first", str(first)]
@@ -69,7 +69,7 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
 
     def job_of(name: str) -> Job:
         number = numbers.get(name, -1)
-        source = Source([] if sample else ["--mutate", name], command=[program] * bool(built))
+        source = Source([] if sample else ["--mutate", name], command=[program] if built else [])
         if number >= 0 and number not in own.rows[UNCHANGED]["reached_mutants"]:  # so it costs nothing
             return Job(name, first, lambda _: {"exit": PASS, "planted": number in planted, "reached": False, "differed": False})
         return Job(name, first, functools.partial(_search, source, number, first, arguments.budget))
@@ -82,13 +82,14 @@ def main(arguments: argparse.Namespace, terminal: Terminal) -> int:
                 print(json.dumps(rows[-1]), flush=True)
             terminal.line(f"  {row['job']}: " + (f"found after {seconds(row['cpu_s'])}" if "cpu_s" in row else rows[-1]["result"]))
     details, stamp = campaign.directory / "mutate.jsonl", {"commit": arguments.revision or own.commit, "options": options}
-    details.write_text("".join(json.dumps(row | stamp) + "\n" for row in rows))
+    details.write_text("".join(json.dumps({**row, **stamp}) + "\n" for row in rows))
     for group in (*sorted({row["group"] for row in rows}), "all"):
         results = Counter(row["result"] for row in rows if group in (row["group"], "all"))
         terminal.line(f"{group} ({results.total()}): " + ", ".join(f"{n} {text}" for text, n in results.most_common()))
     terminal.line(f"details: {paths.shown(details)}")
     shards.conclude(own, runner.identity_of(arguments), every, [row | {"item": row["name"], "campaign": None} for row in rows])
-    return worst([row["exit"] for row in rows] + [UNKNOWN] * campaign.is_cut_short)
+    exits = [row["exit"] for row in rows]
+    return worst([*exits, UNKNOWN] if campaign.is_cut_short else exits)
 
 
 def _selected(names: list[str], only: list[str] | None) -> list[str]:
@@ -98,7 +99,7 @@ def _selected(names: list[str], only: list[str] | None) -> list[str]:
     return [name for name in names if not only or any(text in name for text in only)]
 
 
-def _result(row: Row, budget_s: float) -> str:
+def _result(row: Entry, budget_s: float) -> str:
     if "cpu_s" in row:
         return f"found within {seconds(min(QUICK_S, budget_s) if row['cpu_s'] <= QUICK_S else budget_s)}"
     if "alarm" in row:
@@ -122,11 +123,13 @@ def _known(groups: str, terminal: Terminal) -> dict[str, str]:
     return {bug["name"]: bug["id"][0] for bug in bugs}
 
 
-def _search(source: Source, mutant: int, first: int, budget_s: float, site: Site) -> Row:
+def _search(source: Source, mutant: int, first: int, budget_s: float, site: Site) -> Entry:
     with tempfile.NamedTemporaryFile(prefix="ordeal-counts-") as scratch:
         mutant_build.new_counts(counts := Path(scratch.name))
         command = ["env", f"{mutant_build.ENABLED}={mutant}", f"{mutant_build.COUNTS}={counts}", *(source.command or [simulator.program()])]
         row = detection.search_for(dataclasses.replace(source, command=command), first, budget_s, site)
         flags = mutant_build.counts_in(counts)
     row |= {"differed": flags[mutant][1] if mutant >= 0 else row["exercised"] > 0, "exit": VIOLATION if "alarm" in row else PASS}
-    return row | ({"reached_mutants": [number for number, (reached, _) in enumerate(flags) if reached]} if mutant < 0 else {})
+    if mutant < 0:
+        row["reached_mutants"] = [number for number, (reached, _) in enumerate(flags) if reached]
+    return row

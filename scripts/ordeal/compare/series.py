@@ -6,6 +6,7 @@ import json
 
 from ordeal.campaign import availability, jobs
 from ordeal.campaign.documents import Row
+from ordeal.campaign.entries import Entry
 from ordeal.campaign.ledger import Ledger
 from ordeal.compare.comparison import Outcome
 from ordeal.errors import meant, usage
@@ -32,13 +33,13 @@ class Series:
         row = self.ledger.rows[f"{self.label}-{seed}"]
         if "error" in row:
             return Outcome(seed, excluded=row["error"], undecided=True, directory=row["folder"])
-        violated, checked, allowed = (frozenset(row[key]) for key in ("violated", "checked", "allowed"))
+        violated, checked, allowed = frozenset(row["violated"]), frozenset(row["checked"]), frozenset(row["allowed"])
         impacts = tuple(availability.Impact(**one) for one in row["impacts"])
-        reached, failed = (frozenset(row.get(key, ())) for key in ("reached_situations", "failed_situations"))
+        reached, failed = frozenset(row.get("reached_situations", ())), frozenset(row.get("failed_situations", ()))
         return Outcome(seed, violated, checked, row["excluded"], row["undecided"], impacts, allowed, row["folder"], reached, failed)
 
 
-def measure(properties: list[str], trial: Trial) -> Row:
+def measure(properties: list[str], trial: Trial) -> Entry:
     run, spec = trial.folder, trial.spec
     jobs.drop_history(trial)
     found, aggregates = verdict.load(run), json.loads((run / "aggregates.json").read_text())
@@ -59,7 +60,7 @@ def measure(properties: list[str], trial: Trial) -> Row:
     unchecked = (f"{name} is not guaranteed or was not checked" for name in properties if name not in checked)
     excluded = next(filter(None, (*(() if violated else unknown), *unreached, *unchecked)), "")
     impacts = availability.impacts(aggregates, None if spec.script else trial.phases["drain"])
-    names = {"violated": sorted(violated), "checked": sorted(checked), "allowed": sorted(allowed)}
+    names: Entry = {"violated": sorted(violated), "checked": sorted(checked), "allowed": sorted(allowed)}
     shown = (one for one in found["violations"] if one["status"] == "violated" and one["property"] in violated)
     names["failed_situations"] = sorted({one["situation"] for one in shown if "situation" in one})
     names["reached_situations"] = [row["name"] for row in found.get("situations", ()) if row["reached"] and not row["violations"]]

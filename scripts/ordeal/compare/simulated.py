@@ -8,7 +8,7 @@ import time
 from pathlib import Path
 
 from ordeal import paths, targets
-from ordeal.campaign.documents import Row
+from ordeal.campaign.entries import Entry
 from ordeal.campaign.jobs import Job, Site
 from ordeal.campaign.runner import Runner
 from ordeal.compare import run_options
@@ -80,7 +80,7 @@ def _properties() -> frozenset[str]:
     return frozenset({*INVARIANTS, *(name for _, name, _ in catalog.printed_table("ordeal-check", "--properties"))})
 
 
-def _simulate(source: Source, key: str, site: Site) -> Row:
+def _simulate(source: Source, key: str, site: Site) -> Entry:
     try:
         row = source.simulate(dataclasses.replace(site, out=site.out / key))
     except OrdealError as error:  # for example, the scenario is only for real processes
@@ -89,7 +89,7 @@ def _simulate(source: Source, key: str, site: Site) -> Row:
     return {"exit": row["exit"], "sentence": row["sentence"], "violated": sorted(violated), "folder": row.get("folder", "")}
 
 
-def _outcome(row: Row, checked: frozenset[str]) -> Outcome:
+def _outcome(row: Entry, checked: frozenset[str]) -> Outcome:
     undecided = row["exit"] != PASS and not row["violated"]
     excluded = row["sentence"] if undecided else ""
     violated = frozenset(row["violated"])  # another build may have further properties

@@ -35,7 +35,7 @@ class Addresses:
 
     def advertised(self, node: int, listener: str) -> str:
         """On loopback, nothing redirects a connection to the proxy, so the brokers advertise it."""
-        return f"{self.node(node)}:{self.port(listener) + PROXY_OFFSET * self.is_loopback}"
+        return f"{self.node(node)}:{self.port(listener) + (PROXY_OFFSET if self.is_loopback else 0)}"
 
     def listeners(self, node: int, names: tuple[str, ...]) -> dict[str, str]:
         """Returns the broker settings."""

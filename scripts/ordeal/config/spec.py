@@ -52,7 +52,7 @@ class Spec:
     script: dict[str, Any] = field(default_factory=dict)  # a scenario's script, which replaces the plan's steps (scenarios.py)
     app: dict[str, Any] = field(default_factory=dict)  # a user's program (app/declared/declaration.py)
     places: dict[str, str] = field(default_factory=dict)  # the positions of the plan's keys, for error messages
-    topic_changes: list[dict] = field(default_factory=list)  # settings that steps of the plan give to topics
+    topic_changes: list[dict[str, Any]] = field(default_factory=list)  # settings that steps of the plan give to topics
     faults: list[str] = field(default_factory=list)  # the kinds of fault that the plan can inject
     conditions: bool = False  # whether a step of the plan waits for a condition
     needs_zookeeper: bool = False  # whether a step names that role

@@ -3,22 +3,26 @@
 import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
-from datetime import datetime
+from datetime import UTC, datetime
 from pathlib import Path
 from typing import TypeVar
 
 from ordeal.defects.finding import Finding
 
-RELEVANT = re.compile(rb"transaction markers for|\] Leader |Truncating |producer|Kafka version|Created log for|Recovering unflushed")
+RELEVANT = re.compile(
+    rb"transaction markers for|\] Leader |Truncating |producer|Kafka version|Created log for|Recovering unflushed|delete records request"
+    rb"|Kafka Server started"
+)
 VERSION = re.compile(r"Kafka version ?: (\d+(?:\.\d+){2,3})(?:\s|$)")
 SKIPS_MARKER = re.compile(r"leader endpoint for partitions (.*) while trying to send transaction markers for ([^,\s]+)")
 INITIALIZES = re.compile(r"Initialized transactionalId (\S+) with producerId (\d+)")
 SUCCEEDS_ITSELF = re.compile(r"id=(\d+)\] Leader (\S+) .* epoch (\d+) from offset (\d+).* watermark (\d+),.* Some\(\1\) .* was (\d+)")
 TRUNCATES = re.compile(r"Truncating (\S+) to offset (\d+) below high watermark (\d+)")
 LOADS_SNAPSHOT = re.compile(r"partition=(\S+)\] Loading producer state from snapshot file .*?(\d{20})\.snapshot")
-REJECTS = re.compile(r"for producer (\d+) at offset \d+ in partition (\S+): (\d+) \(incoming seq\. number\), (\d+) \(current end")
+REJECTS = re.compile(r"for producer (\d+) at offset (\d+) in partition (\S+): (\d+) \(incoming seq\. number\), (\d+) \(current end")
 CREATES_LOG = re.compile(r"Created log for partition (\S+)")
 RECOVERS_LOG = re.compile(r"partition=([\w.-]+),.* Recovering unflushed segment")
+DELETES_RECORDS = re.compile(r"partition=([\w.-]+),.* Incremented log start offset to (\d+) due to client delete records request")
 OF_PARTITION = re.compile(r"partition=([\w.-]+-\d+)\b|/([\w.-]+-\d+)/\d+\.snapshot")
 TIME = re.compile(r"\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d[.,]\d+(Z|[+-]\d\d:?\d\d)?")
 PARTITION = re.compile(r"[\w.-]+-\d+")
@@ -61,11 +65,30 @@ class CreatedLog(Event):
 class RecoveredLog(Event):
     """The broker has loaded it after an unclean shutdown."""
 
+    time: datetime | None
+
+
+@dataclass
+class DeletedRecords(Event):
+    start: int  # the new log start offset
+    time: datetime | None
+
+
+@dataclass
+class StartedBroker(Event):
+    """Its partition is empty."""
+
 
 @dataclass
 class RejectedRetry(Event):
     snapshot: int  # the offset of the producer snapshot that the broker had loaded
     records: int  # that the broker had from the retry's first sequence number on, less those that have explained a duplicate
+
+
+@dataclass
+class RejectedFirstBatch(Event):
+    log_end: int  # at that time
+    records: int  # that the broker had from the producer, less those that have explained a reordering
 
 
 Kind = TypeVar("Kind", bound=Event)
@@ -82,7 +105,7 @@ class KafkaLogs:
         self._sizes: dict[str, int] = {}
         self._snapshots: dict[tuple[str, str], int] = {}  # by node and partition
         self._reloading: set[tuple[str, str]] = set()
-        self._retries: set[tuple[str, ...]] = set()
+        self._rejections: set[tuple[str, ...]] = set()
 
     def read(self) -> dict[str, int]:
         """Parses the new lines, and returns how many bytes of each log have been read."""
@@ -101,8 +124,7 @@ class KafkaLogs:
         return {one.transactional_id for one in self._events if isinstance(one, SkippedMarker)}
 
     def before(self, finding: Finding, kind: type[Kind]) -> list[Kind]:
-        sizes = finding.log_sizes
-        return [one for one in self._events if isinstance(one, kind) and (not sizes or one.position < sizes.get(one.node, 0))]
+        return [one for one in self._events if isinstance(one, kind) and _precedes(one, finding)]
 
     def _parse(self, node: str, position: int, line: str) -> Iterator[Event]:
         if match := VERSION.search(line):
@@ -118,18 +140,32 @@ class KafkaLogs:
         elif match := CREATES_LOG.search(line):
             yield CreatedLog(node, position, _partition(match[1]))
         elif match := RECOVERS_LOG.search(line):
-            yield RecoveredLog(node, position, _partition(match[1]))
+            yield RecoveredLog(node, position, _partition(match[1]), _time(line))
+        elif match := DELETES_RECORDS.search(line):
+            yield DeletedRecords(node, position, _partition(match[1]), int(match[2]), _time(line))
+        elif "Kafka Server started" in line:
+            yield StartedBroker(node, position, "")
         elif "producer" in line:
             yield from self._parse_producer_state(node, position, line)
+
+    def _parse_rejection(self, node: str, position: int, match: re.Match[str]) -> Iterable[Event]:
+        producer, log_end, partition, incoming, current = match.groups()
+        records, snapshot = int(current) - int(incoming) + 1, self._snapshots.get((node, partition))
+        if records > 1 and snapshot is not None and self._is_new("retry", producer, partition, current):  # the snapshot has the last batch
+            yield RejectedRetry(node, position, _partition(partition), snapshot, records)
+        if int(incoming) == 0 and self._is_new("first batch", producer, partition, current):
+            yield RejectedFirstBatch(node, position, _partition(partition), int(log_end), int(current))
+
+    def _is_new(self, *rejection: str) -> bool:
+        is_new = rejection not in self._rejections
+        self._rejections.add(rejection)
+        return is_new
 
     def _parse_producer_state(self, node: str, position: int, line: str) -> Iterable[Event]:
         if match := LOADS_SNAPSHOT.search(line):
             self._snapshots[node, match[1]] = int(match[2])
-        elif (match := REJECTS.search(line)) and (node, match[2]) in self._snapshots:
-            records, retry = int(match[4]) - int(match[3]) + 1, match.group(1, 2, 4)
-            if records > 1 and retry not in self._retries:  # the snapshot has the last batch
-                self._retries.add(retry)
-                yield RejectedRetry(node, position, _partition(match[2]), self._snapshots[node, match[2]], records)
+        elif match := REJECTS.search(line):
+            yield from self._parse_rejection(node, position, match)
         if match := OF_PARTITION.search(line):
             replica = (node, match[1] or match[2])
             if replica in self._reloading and "Deleted producer state snapshot" in line:
@@ -137,6 +173,14 @@ class KafkaLogs:
             self._reloading.discard(replica)
             if "Reloading the producer state snapshots" in line:
                 self._reloading.add(replica)
+
+
+def _precedes(event: Event, finding: Finding) -> bool:
+    if finding.log_sizes:
+        return event.position < finding.log_sizes.get(event.node, 0)
+    if finding.unix_s and isinstance(event, DeletedRecords | RecoveredLog) and event.time:  # a container's log is read at the end
+        return event.time.replace(tzinfo=event.time.tzinfo or UTC).timestamp() <= finding.unix_s
+    return True
 
 
 def _time(line: str) -> datetime | None:

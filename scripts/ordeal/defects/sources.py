@@ -50,7 +50,7 @@ OF_SITUATIONS = _by_name(
         "generated-subscriptions probe-consumer-group",
         "KIP-932": "late-share-state partly-settled-records lock-outlives-acknowledgement release-meets-fetch last-delivery "
         "generated-share-group generated-share-subscriptions probe-share-group probe-share-partition",
-        "KIP-1071": "generated-streams-group",
+        "KIP-1071": "generated-streams-group probe-streams-group",
     }
 )
 OF_LATE_REQUESTS = ("late-write", "write-races-abort", "late-end-of-transaction", "late-marker")  # KIP-98 alone does not stop them

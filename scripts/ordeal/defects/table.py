@@ -7,12 +7,15 @@ from ordeal.defects.finding import Circumstance, Finding
 from ordeal.defects.kafka_logs import (
     CommittedTruncation,
     CreatedLog,
+    DeletedRecords,
     DeletedSnapshot,
     KafkaLogs,
     RecoveredLog,
+    RejectedFirstBatch,
     RejectedRetry,
     SkippedEpoch,
     SkippedMarker,
+    StartedBroker,
 )
 
 NEWEST = "4.4.0"  # nothing is on record for a later release
@@ -102,12 +105,36 @@ def _was_forgotten_by_snapshot(finding: Finding, logs: KafkaLogs) -> bool:
     return False
 
 
+def _overtook_first_batch(finding: Finding, logs: KafkaLogs) -> bool:
+    """In the workload's history, each record that the broker had when it rejected the first batch explains one reordering."""
+    if finding.situation or finding.circumstance:
+        return finding.circumstance == Circumstance.FIRST_BATCH_OVERTAKEN
+    for rejected in logs.before(finding, RejectedFirstBatch):
+        offsets = finding.offsets.get(rejected.partition)
+        if rejected.records and offsets and min(offsets) < rejected.log_end <= max(offsets):
+            rejected.records -= 1
+            return True
+    return False
+
+
 def _have_all_replicas_crashed(finding: Finding, logs: KafkaLogs) -> bool:
     """A probe's violation names no partition. The log probe has one, whose topic is the prefix of its names."""
     partition = next(iter(finding.offsets), f"{finding.prefix.removesuffix('-')}/0")
+    deletions = [one for one in logs.before(finding, DeletedRecords) if one.partition == partition]
+    deleted_at = max(deletions, key=lambda one: one.start).time if deletions else None
+    if finding.circumstance != Circumstance.START_REGRESSED or not deleted_at:
+        return False
     replicas = {one.node for one in logs.before(finding, CreatedLog) if one.partition == partition}
-    recovered = {one.node for one in logs.before(finding, RecoveredLog) if one.partition == partition}
-    return finding.circumstance == Circumstance.START_REGRESSED and bool(replicas) and replicas <= recovered
+    recoveries = (one for one in logs.before(finding, RecoveredLog) if one.partition == partition)
+    return bool(replicas) and replicas <= {one.node for one in recoveries if one.time and one.time > deleted_at}
+
+
+def _was_inherited_in_restart(finding: Finding, logs: KafkaLogs) -> bool:
+    created = [one for one in logs.before(finding, CreatedLog) if one.partition.startswith(finding.prefix)]
+    has_restarted = any(
+        start.node == log.node and start.position > log.position for start in logs.before(finding, StartedBroker) for log in created
+    )
+    return finding.circumstance == Circumstance.SETTING_INHERITED and has_restarted
 
 
 # If several explain a violation, the first one counts. So those come first that a broker's log proves.
@@ -146,9 +173,10 @@ _DEFECTS = (
         "KAFKA-14359",
         "a producer that a partition does not know may begin with any sequence number, so its first batches can be reordered",
         "2.5.0", "", ("idempotent", "ordered"),
-        ("nonmonotonic-send",),
-        _observed(Circumstance.FIRST_BATCH_OVERTAKEN),
-        "the partition accepts a new producer's second batch after it has rejected the first",
+        ("nonmonotonic-send", "int-nonmonotonic-send"),
+        _overtook_first_batch,
+        "the partition accepts a new producer's second batch after it has rejected the first; in the workload's history, a broker has "
+        "logged that it rejected the sequence number 0 between the offsets of the two records, and had that many records of the producer",
     ),
     Defect(
         "producer-snapshot",
@@ -206,8 +234,9 @@ _DEFECTS = (
         "after a restart, a recreated topic can have the settings of the deleted one",
         "3.3.0", "", (),
         ("wrong-metadata",),
-        _observed(Circumstance.SETTING_INHERITED),
-        "a topic without a setting is described with the value that a deleted topic of the same name had",
+        _was_inherited_in_restart,
+        "a topic without a setting is described with the value that a deleted topic of the same name had, and a broker has logged "
+        "a start after it created a log of that case",
     ),
     Defect(
         "lost-deletion",
@@ -215,7 +244,8 @@ _DEFECTS = (
         OLDEST, "", (),
         ("wrong-log-content", "wrong-lookup"),
         _have_all_replicas_crashed,
-        "a lookup returns an earlier log start offset, and every replica has logged that it recovered the partition after a crash",
+        "a lookup returns an earlier log start offset, and every replica has logged that it recovered the partition from a crash "
+        "after the furthest deletion",
     ),
     Defect(
         "repeated-marker",

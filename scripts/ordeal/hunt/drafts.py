@@ -34,7 +34,8 @@ def write_case(result: Result, file: Path) -> Case:
     assert result.case
     case = standalone.of(result.case)
     header = [result.name, f"Shrunk from a trial: {result.summary()}."]
-    header += [f"It also needs these options: {shlex.join(case.arguments)}"] * bool(case.arguments)
+    if case.arguments:
+        header.append(f"It also needs these options: {shlex.join(case.arguments)}")
     file.write_text("".join(f"# {printable(line)}\n" for line in header) + case.text, encoding="utf-8")
     return case
 

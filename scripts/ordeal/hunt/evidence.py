@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from ordeal.campaign.documents import Row
-from ordeal.situations.cluster import Partition
+from ordeal.kafka.client import Partition
 from ordeal.situations.journal import read_events
 from ordeal.situations.replication import wire
 from ordeal.tail import Tail

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from ordeal import runs, targets
-from ordeal.campaign.documents import Row
+from ordeal.campaign.entries import Entry
 from ordeal.campaign.jobs import Job, Site, trial_job
 from ordeal.config.spec import Spec
 from ordeal.hunt import symptoms
@@ -32,15 +32,15 @@ def job_of(key: str, spec: Spec) -> Job:
     return dataclasses.replace(job, work=functools.partial(_quietly, job.work)) if targets.find(spec.target).controlled else job
 
 
-def _quietly(work: Callable[[Site], Row], site: Site) -> Row:
+def _quietly(work: Callable[[Site], Entry], site: Site) -> Entry:
     return work(dataclasses.replace(site, terminal=_OnlyProgress(site.terminal)))
 
 
-def _measure(trial: Trial) -> Row:
+def _measure(trial: Trial) -> Entry:
     found = {name: {key: one[key] for key in ("text", "defect", "situation", "rounds")} for name, one in symptoms.of(trial.folder).items()}
     return {"findings": found, "smallest_round": symptoms.smallest_round(trial.folder)} | symptoms.coverage(trial.folder)
 
 
-def discard(row: Row) -> None:
+def discard(row: Entry) -> None:
     if (folder := row.pop("folder", None)) and Path(folder).is_dir():
         runs.discard(Path(folder))

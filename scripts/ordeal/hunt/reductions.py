@@ -9,6 +9,7 @@ from ordeal.campaign.documents import Row
 from ordeal.hunt.case import REPETITIONS, Case
 from ordeal.situations import catalog
 from ordeal.situations.composed import IDLE
+from ordeal.situations.events import Event
 from ordeal.situations.minimization import minimal, with_fewer_steps
 
 Fails = Callable[[Case], bool]
@@ -19,7 +20,7 @@ def time_of(case: Case) -> float:
     return seconds_of(case.get("time"))
 
 
-def guesses(whole: Case, symptom: Row, events: list[Row]) -> Iterator[Case]:
+def guesses(whole: Case, symptom: Row, events: list[Event]) -> Iterator[Case]:
     """Yields what the time and place of the violation suggest, from the smallest case to the whole trial."""
     situation = symptom["situation"] if symptom["situation"] not in catalog.AREAS["replication"] else ""
     narrow = whole.with_value("situations", [situation or "replication"])

@@ -56,6 +56,19 @@ SETTINGS = {
     "transaction.state.log.load.buffer.size": ("256",),
     "metadata.log.max.record.bytes.between.snapshots": ("20000",),
 }
+# The probabilities of a trial's choices. Each leaves both outcomes common in a hunt of a few trials.
+DEDICATED_CONTROLLER_SHARE = 0.7  # then two brokers can be absent at once
+CHANGED_SETTING_SHARE = 0.3  # per setting
+FAVORED_AREA_SHARE, OTHER_AREA_SHARE = 0.5, 0.25
+EXHAUSTED_SHARE = 0.2  # a situation that has shown a finding may still show another
+# Of a round that loses a disk, per broker.
+HELD_ISR_SHARE, EARLY_RETURN_SHARE, HELD_RECORDS_SHARE = 0.5, 0.2, 0.6
+# Of any other round.
+COORDINATOR_SHARE, SHUFFLE_SHARE = 0.25, 0.25
+ONE_LEADER_SHARE = 0.2  # otherwise, the faults meet each broker in every role
+AT_LEADER_SHARE, BROKER_FAULT_AT_LEADER_SHARE = 0.75, 0.4  # a leader that is down writes nothing that could diverge
+BOTH_DIRECTIONS_SHARE, EARLY_HELD_FETCH_SHARE = 0.4, 0.4
+RETURN_SHARE = 0.7  # a leader that returns meets the state of its earlier epoch
 
 
 class Schedules:
@@ -74,19 +87,22 @@ class Schedules:
         self._may_add_controller = bool(kafka and kafka.mode == KRAFT and "metadata_nodes" not in spec.target_options)
         self._has_metadata_nodes = bool(target.metadata_nodes())
         may_wipe = {faults.AMNESIA, faults.MESSAGE} <= set(verbs) and (self._may_add_controller or self._has_metadata_nodes)
-        themes = [REPLICATION, *(_themes(kafka, may_wipe) if kafka else ()), *["", LATE_FETCHES, SIMULATED] * (faults.MESSAGE in verbs)]
-        self._themes = ["", *themes * (spec.nodes > 2)]
+        themes = [REPLICATION, *(_themes(kafka, may_wipe) if kafka else ())]
+        if faults.MESSAGE in verbs:
+            themes += ["", LATE_FETCHES, SIMULATED]
+        self._themes = ["", *themes] if spec.nodes > 2 else [""]
         self._clients = _clients(spec, kafka) if options.without(arguments, *OF_CLIENTS) == arguments else [{}]
 
     def generate(self, seed: int, number: int, exhausted: Collection[str]) -> Case:
         """Trial 0 has every situation. Those that have shown a finding are `exhausted`, and run less often."""
         chance, theme = random.Random(seed), self._themes[number % len(self._themes)]
-        wants_controller = not number or theme == composed.WIPE or chance.random() < 0.7
-        controller = ["--metadata-nodes", "1"] * (self._may_add_controller and wants_controller)
+        wants_controller = not number or theme == composed.WIPE or chance.random() < DEDICATED_CONTROLLER_SHARE
+        controller = ["--metadata-nodes", "1"] if self._may_add_controller and wants_controller else []
         absent_max = 2 if controller or self._has_metadata_nodes else 1  # the quorum must remain available
         names = _situations(chance, theme, exhausted) if number else ["all"]
         are_defaults_needed = not catalog.select(names).keys().isdisjoint(catalog.AREAS["probes"])
-        varied = {key: chance.choice(SETTINGS[key]) for key in self._settings if not are_defaults_needed and chance.random() < 0.3}
+        variable = () if are_defaults_needed else self._settings
+        varied = {key: chance.choice(SETTINGS[key]) for key in variable if chance.random() < CHANGED_SETTING_SHARE}
         document = {
             "cluster": {"config": varied | ({theme: "true"} if theme == TIERED_STORAGE else {})},
             "workload": WORKLOAD | (chance.choice(self._clients) if number else {}),
@@ -103,7 +119,7 @@ class Schedules:
             verbs = OF_FETCHES if theme == LATE_FETCHES else [verb for verb in self._faults if verb != "hold-markers"]
             return compose(chance, self._brokers, {verb: self._faults[verb] for verb in verbs}, absent_max, has_episodes=False)
         if self._brokers > 2 and chance.random() < COMPOSED_SHARE:
-            return f"{theme}, " * (theme in composed.VERBS) + compose(chance, self._brokers, self._faults, absent_max)
+            return (f"{theme}, " if theme in composed.VERBS else "") + compose(chance, self._brokers, self._faults, absent_max)
         return chance.choice(self._named)
 
 
@@ -137,17 +153,20 @@ def _clients(spec: Spec, kafka: KafkaBroker | None) -> list[Row]:
 def _situations(chance: random.Random, theme: str, exhausted: Collection[str]) -> list[str]:
     areas = [area for area in catalog.AREAS if area not in (REPLICATION, "features") and not (theme and area == "probes")]
     favored = AREAS_OF_LOGS if theme == TIERED_STORAGE else FAVORED_AREAS
-    areas = [area for area in areas if theme not in WITHOUT_EPISODES and chance.random() < (0.5 if area in favored else 0.25)]
-    return [name for area in areas for name in catalog.AREAS[area] if name not in exhausted or chance.random() < 0.2] or [REPLICATION]
+    if theme in WITHOUT_EPISODES:
+        return [REPLICATION]
+    areas = [area for area in areas if chance.random() < (FAVORED_AREA_SHARE if area in favored else OTHER_AREA_SHARE)]
+    names = [name for area in areas for name in catalog.AREAS[area] if name not in exhausted or chance.random() < EXHAUSTED_SHARE]
+    return names or [REPLICATION]
 
 
 def compose_disk_loss(chance: random.Random, brokers: int) -> str:
     """Brokers leave the ISRs and some begin to rejoin. One then restarts without its data, while messages are late."""
     victim, *others = nodes = chance.sample(range(1, brokers + 1), brokers)
     fences = [Step("fence", (node,)) for node in chance.choice(([victim], others[:2], chance.sample(nodes, 2)))]
-    active = [*(Step("hold-isr-changes", (node,)) for node in nodes if chance.random() < 0.5), *fences]
-    ended = [step for step in fences if step.nodes == (victim,) or chance.random() < 0.2]
-    late = [Step("hold-records", (node, victim)) for node in others if chance.random() < 0.6]
+    active = [*(Step("hold-isr-changes", (node,)) for node in nodes if chance.random() < HELD_ISR_SHARE), *fences]
+    ended = [step for step in fences if step.nodes == (victim,) or chance.random() < EARLY_RETURN_SHARE]
+    late = [Step("hold-records", (node, victim)) for node in others if chance.random() < HELD_RECORDS_SHARE]
     wipe = Step(composed.WIPE, (victim,))
     steps = [*active, *(step._replace(ends=True) for step in ended), Step("idle"), *late, wipe, wipe._replace(ends=True), Step("idle")]
     active = [step for step in active if step not in ended]
@@ -160,16 +179,19 @@ def compose(chance: random.Random, brokers: int, weights: Mapping[str, float], a
     replicas' reconciliation while the first ones end, and another election follows.
     """
     leader, *others = chance.sample(range(1, brokers + 1), brokers)
-    moves_coordinators, active = has_episodes and chance.random() < 0.25, list[Step]()
-    steps = [Step("shuffle")] * (chance.random() < 0.25)
+    moves_coordinators, active = has_episodes and chance.random() < COORDINATOR_SHARE, list[Step]()
+    steps = [Step("shuffle")] if chance.random() < SHUFFLE_SHARE else []
 
     def elect(node: int = 0) -> None:
         steps.append(Step("elect", (node,)) if node else Step("elect-others"))
-        steps.extend([Step("elect-coordinator", (node or chance.choice(others),))] * moves_coordinators)
+        coordinator = node or chance.choice(others)  # chosen in any case, so that the seeds of stored hunts keep their rounds
+        if moves_coordinators:
+            steps.append(Step("elect-coordinator", (coordinator,)))
 
     def begin(verbs: list[str]) -> Step | None:
         [verb] = chance.choices(verbs, [weights[one] for one in verbs])
-        node = leader if chance.random() < (0.4 if verb in composed.OF_BROKERS else 0.75) else chance.choice(others)
+        at_leader_share = BROKER_FAULT_AT_LEADER_SHARE if verb in composed.OF_BROKERS else AT_LEADER_SHARE
+        node = leader if chance.random() < at_leader_share else chance.choice(others)
         peer = chance.choice([other for other in (leader, *others) if other != node])
         step = Step(verb, (peer, node) if verb == "hold-fetches" else (node, peer)[: composed.ARITY[verb]])
         absent = [one.nodes for one in active if one.verb in WITHOUT_METADATA]
@@ -179,19 +201,19 @@ def compose(chance: random.Random, brokers: int, weights: Mapping[str, float], a
         active.append(step)
         return step
 
-    if has_one_leader := moves_coordinators or chance.random() < 0.2:  # otherwise, the faults meet each broker in every role
+    if has_one_leader := moves_coordinators or chance.random() < ONE_LEADER_SHARE:
         elect(leader)
     early = [step for _ in range(chance.randint(2, 4)) if (step := begin([one for one in weights if one != "hold-fetches"]))]
     for reverse in [one._replace(nodes=one.nodes[::-1]) for one in early]:  # a link often fails in both directions
-        if reverse not in active and chance.random() < 0.4:
+        if reverse not in active and chance.random() < BOTH_DIRECTIONS_SHARE:
             for found in (steps, active, early):
                 found.append(reverse)
-    if "hold-fetches" in weights and chance.random() < 0.4:
+    if "hold-fetches" in weights and chance.random() < EARLY_HELD_FETCH_SHARE:
         begin(["hold-fetches"])
     elect()
     for _ in range(chance.randint(1, 2)):
         begin([one for one in weights if one != "hold-metadata"])
-    if (returns := chance.random() < 0.7) and has_one_leader:
+    if (returns := chance.random() < RETURN_SHARE) and has_one_leader:
         elect(leader)
     elif returns:
         steps.append(Step("elect-back"))

@@ -8,6 +8,7 @@ from pathlib import Path
 from ordeal import paths
 from ordeal.campaign import findings
 from ordeal.campaign.documents import Row
+from ordeal.campaign.entries import Entry
 from ordeal.campaign.jobs import Job
 from ordeal.campaign.runner import Runner
 from ordeal.config.spec import Spec
@@ -25,7 +26,7 @@ SpecOf = Callable[[int, set[str]], Spec]  # from the number of the trial, and th
 
 class Hunt:
     def __init__(self, runner: Runner, spec_of: SpecOf, trials: int | None, consent: Sequence[str]):
-        self.rows: dict[str, Row] = {}  # of the search
+        self.rows: dict[str, Entry] = {}  # of the search
         self.first: dict[str, Row] = {}  # by finding
         self.results: dict[str, Result] = {}
         self.states: set[int] = set()
@@ -83,20 +84,20 @@ class Hunt:
             if (key := f"{KEY}{number + 1}") not in self.rows:
                 yield jobs.job_of(key, self._spec_of(number, {one["situation"] for one in self.first.values()}))
 
-    def _refine(self, row: Row) -> None:
+    def _refine(self, row: Entry) -> None:
         """Only a trial that shows something new stays on disk."""
         row["states"] = sorted(set(row.get("states", ())) - self.states)
         is_new = self._new_in(row) or (row["exit"] != PASS and findings.name_of(row) not in self._reasons)
         if not is_new:
             jobs.discard(row)
 
-    def _learn(self, row: Row) -> None:
+    def _learn(self, row: Entry) -> None:
         self.rows[row["job"]] = row
         self.states.update(row["states"])
         self._reasons.add(findings.name_of(row))
         self._register(row)
 
-    def _new_in(self, row: Row) -> dict[str, tuple[str, str]]:
+    def _new_in(self, row: Entry) -> dict[str, tuple[str, str]]:
         """Maps each new finding to its name in the trial. A further cause gets a number, and also has the round that suggests it."""
         found = {}
         for name, one in row.get("findings", {}).items():
@@ -108,14 +109,14 @@ class Hunt:
                 found[f"{name}.{len(earlier) + 1}"] = (name, text)
         return found
 
-    def _register(self, row: Row) -> None:
+    def _register(self, row: Entry) -> None:
         for key, (name, text) in self._new_in(row).items() if row.get("folder") else ():
             first = self.first[key] = row["findings"][name] | {"seed": row["seed"], "after_s": round(self.search_s)}
             run = self._runner.directory / Path(row["folder"]).name
             self.results[key] = Result(name, run, status="known defect" if first["defect"] else "not minimized", round=text)
             self._publish(key)
 
-    def _show(self, row: Row) -> None:
+    def _show(self, row: Entry) -> None:
         outcome = ", ".join(row.get("findings", ())) or row.get("error") or row.get("sentence") or "no finding"
         parts = [seconds(row["took_s"]), count(row.get("episodes", 0), "episode"), count(len(row["states"]), "new state"), outcome]
         self._runner.terminal.phase(row["job"], " · ".join(parts))

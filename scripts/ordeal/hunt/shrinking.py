@@ -10,6 +10,7 @@ from pathlib import Path
 
 from ordeal import confinement, runs
 from ordeal.campaign.documents import Row
+from ordeal.campaign.entries import Entry
 from ordeal.campaign.runner import Runner
 from ordeal.errors import HARNESS, OUTCOME_WORDS, USAGE, OrdealError
 from ordeal.hunt import case, jobs, reductions, symptoms
@@ -43,7 +44,7 @@ class Result:
 
     def summary(self) -> str:
         size = f"{count(reductions.size_of(self.case), 'step')}" if self.case else ""
-        return ", ".join(filter(None, [self.status, size, f"failed {self.failed} of {self.trials} new trials" * bool(self.trials)]))
+        return ", ".join(filter(None, [self.status, size, f"failed {self.failed} of {self.trials} new trials" if self.trials else ""]))
 
 
 class Shrinker:
@@ -53,13 +54,13 @@ class Shrinker:
         self._testbed = testbed
         self._smallest_round: Row = {}
         self._reduce_s, self._attempts = reduce_s, 1
-        self._rows: dict[str, Row] = {}
+        self._rows: dict[str, Entry] = {}
 
     @property
     def spent_s(self) -> float:
         return sum(row["took_s"] for row in self._rows.values())
 
-    def rows_of_target(self) -> list[Row]:
+    def rows_of_target(self) -> list[Entry]:
         """They may have further findings."""
         return [row for row in self._rows.values() if not row["is_control"]]
 
@@ -111,7 +112,7 @@ class Shrinker:
         self._adopt(alone.with_value("rounds", [smallest["text"]]).lasting(reductions.SHORTEST_S + 1.5 * smallest["took_s"]), row)
         return self.result.case
 
-    def _adopt(self, failing: Case, row: Row) -> None:
+    def _adopt(self, failing: Case, row: Entry) -> None:
         self.result.case, self.result.run = failing, self._runner.directory / Path(row["folder"]).name
 
     def _fails(self, candidate: Case, attempts: int) -> bool:
@@ -153,9 +154,9 @@ class Shrinker:
             else:
                 self.result.control = ": ".join(filter(None, [OUTCOME_WORDS[row["exit"]], row.get("sentence") or row.get("error")]))
 
-    def _trial(self, candidate: Case, attempt: int, is_control: bool = False, minimizes_round: bool = False) -> Row:
-        def refine(row: Row) -> None:
-            row.update(states=[], is_control=is_control)
+    def _trial(self, candidate: Case, attempt: int, is_control: bool = False, minimizes_round: bool = False) -> Entry:
+        def refine(row: Entry) -> None:
+            row["states"], row["is_control"] = [], is_control
             if row.get("findings"):
                 runs.drop_node_data(Path(row["folder"]))
             elif row["exit"] != HARNESS and not is_control:

@@ -107,7 +107,7 @@ def _app_fields(section: dict[str, Any], dest: str, given: argparse.Namespace, s
     elif key in ("set", "sink"):
         only = argparse.Namespace(**{"app_set": None, "app_sink": None} | {dest: getattr(given, dest)})
         yield {name: value for name, value in flags.merged(section, only).items() if value != section.get(name)} | (
-            {"outputs": section.get("outputs", ["app-out"] * bool(given.app_output))} if key == "sink" else {}
+            {"outputs": section.get("outputs", ["app-out"] if given.app_output else [])} if key == "sink" else {}
         )
     elif dest in OF_INPUT:
         value = os.path.abspath(getattr(given, dest)) if key in ("sample", "schema") else getattr(given, dest)

@@ -36,11 +36,16 @@ def shrink(run: Path, out: Path, budget_s: float, arguments: argparse.Namespace,
     runner = Runner(own, argparse.Namespace(jobs=1, max_time=budget_s, cluster=None), terminal)
     seed = documents.document(run / "trial.json", seed=int)["seed"]
     sought = Result(name, run, round=arguments.round or "")
-    (shrinker := Shrinker(runner, sought, seed, budget_s / 2, ["--yes"] * arguments.yes, arguments.testbed)).run()
+    (shrinker := Shrinker(runner, sought, seed, budget_s / 2, ["--yes"] if arguments.yes else [], arguments.testbed)).run()
     is_unfinished, result = own.close(is_finished=not runner.is_cut_short), shrinker.result
     page = drafts.write(result, runner.directory)
-    terminal.lines([f"{name}: {result.summary()}", *[f"on Ordeal's broker: {result.control}"] * bool(result.control)])
-    terminal.lines([f"report: {paths.shown(page)}", *["to continue, repeat the command"] * is_unfinished])
+    lines = [f"{name}: {result.summary()}"]
+    if result.control:
+        lines.append(f"on Ordeal's broker: {result.control}")
+    lines.append(f"report: {paths.shown(page)}")
+    if is_unfinished:
+        lines.append("to continue, repeat the command")
+    terminal.lines(lines)
     document: documents.Row = drafts.summary(result) | {"exit": UNKNOWN if is_unfinished else VIOLATION, "report": str(page)}
     if result.case:
         written = drafts.write_case(result, out if arguments.out else unlinked(out))

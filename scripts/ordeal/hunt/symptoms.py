@@ -6,6 +6,7 @@ from pathlib import Path
 
 from ordeal.campaign import documents
 from ordeal.campaign.documents import Row
+from ordeal.campaign.entries import Entry
 from ordeal.situations import catalog
 from ordeal.situations.journal import read_events
 from ordeal.trial import verdict
@@ -45,7 +46,7 @@ def smallest_round(run: Path) -> Row:
     return {"text": last["name"], "took_s": (last["t"] - began) / 1e9, "is_minimal": any(one["event"] == "minimized" for one in events)}
 
 
-def coverage(run: Path) -> Row:
+def coverage(run: Path) -> Entry:
     """An episode counts if all of its checks ran. A state is a situation in one variation, or a kind of line in a broker's log."""
     checked = [event for event in read_events(run) if event["event"] in ("reached", "violation")]
     states = {f"{event['situation']} {event.get('variation')}" for event in checked}

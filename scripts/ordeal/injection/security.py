@@ -27,6 +27,7 @@ TOPIC_AUTHORIZATION_FAILED = 29
 
 # Checks one broker, and raises OrdealError or OSError if it does not respond.
 Probe = Callable[[admin.Endpoint], bool]
+RETRY_S = 0.1
 
 
 class SecurityFaults(Injector):
@@ -182,7 +183,7 @@ class SecurityFaults(Injector):
                 return
             if time.monotonic() > deadline:
                 raise OrdealError(f"{api} was not accepted within {limit_s:g} s: {cause}")
-            time.sleep(0.1)
+            time.sleep(RETRY_S)
 
     def _await(self, probe: Probe, effect: str, limit_s: float, enough: Callable[[Collection[bool]], bool] = all) -> str:
         """Waits until the probe succeeds on enough of the brokers that respond, and returns the evidence."""
@@ -202,7 +203,7 @@ class SecurityFaults(Injector):
             if time.monotonic() > deadline:
                 lacking = ", ".join(name for name in found if not found[name])
                 raise OrdealError(f"after {limit_s:g} s, " + (f"{lacking} had not {effect}" if found else "no broker responded"))
-            time.sleep(0.1)
+            time.sleep(RETRY_S)
 
 
 def _acl(resource: int, operation: str, permission: int) -> codec.Values:

@@ -8,6 +8,7 @@ from typing import Any
 from ordeal.jvm import records
 from ordeal.jvm.records import Stall
 from ordeal.terminal import count
+from ordeal.verdict_document import Violation
 
 Row = dict[str, Any]
 STALLS_PER_VIOLATION = 8  # about as many threads of a host are stalled at the same time
@@ -15,7 +16,7 @@ POINTS_SHOWN = 3
 DELIVERY_NS = 10_000_000  # an operation reaches a JVM some time after the workload has recorded it
 
 
-def add_to(violations: Sequence[Row], run: Path) -> list[str]:
+def add_to(violations: Sequence[Violation], run: Path) -> list[str]:
     """Gives each violation its `stalls`, adds them to its explanation, and returns the notes for the verdict."""
     if not violations or not (stalls := list(records.stalls_of(run))):
         return []
@@ -40,7 +41,7 @@ def add_to(violations: Sequence[Row], run: Path) -> list[str]:
     return [f'{near} {one.point} (first "{one.thread}" of {one.host})' for one in first if shared[one.point] == most]
 
 
-def _around(violation: Row, stalls: Sequence[Stall]) -> list[Stall]:
+def _around(violation: Violation, stalls: Sequence[Stall]) -> list[Stall]:
     """Prefers the stalls that one of the violation's operations has overtaken, on its own host or on a broker."""
     invoked = [one for one in violation.get("operations", ()) if one.get("type") == "invoke" and one.get("time_ns")]
     overtaken = [stall for stall in stalls if any(_overtakes(operation, stall) for operation in invoked)]

@@ -19,6 +19,7 @@ Dial = Callable[[Endpoint, float], socket.socket]
 TIMEOUT_S, DISCOVERY_S, HEALTH_S = 30, 10, 3
 COORDINATOR_TOPICS = ("__consumer_offsets", "__transaction_state", "__share_group_state")  # by the key type of FindCoordinator
 BAD_REQUESTS = (17, 37, 38, 40, 42, 44)  # name, partitions, replicas, settings, request, policy
+READY_POLL_S = 0.005  # it adds to the start of every test's broker
 
 
 def call(
@@ -30,7 +31,11 @@ def call(
             broker.send(api, version, codec.encode(api.request, version, request))
             return broker.receive(timeout_s)
     except (OSError, Disconnected, NoResponse, Malformed) as error:
-        raise OrdealError(f"no broker responds on port {at[1]} of {at[0]}: {_reason(error)}") from error
+        raise OrdealError(describe_failure(at, error)) from error
+
+
+def describe_failure(at: Endpoint, error: Exception) -> str:
+    return error.message if isinstance(error, LoginFailed) else f"no broker responds on port {at[1]} of {at[0]}: {_reason(error)}"
 
 
 def endpoints(text: str | None) -> list[tuple[str, int]]:
@@ -125,4 +130,4 @@ def await_served(nodes: Collection[Endpoint], topics: Collection[str], dial: Dia
         while why := health_problem(at, len(nodes), topics, TIMEOUT_S, dial):
             if time.monotonic() > until:
                 raise OrdealError(f"after {TIMEOUT_S} s, {why}")
-            time.sleep(0.005)
+            time.sleep(READY_POLL_S)

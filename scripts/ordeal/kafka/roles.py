@@ -13,7 +13,7 @@ from ordeal.kafka import primitives as raw
 from ordeal.kafka.schema import Field, Message
 
 # These fields hold free text, so only their presence is compared.
-TEXTS = {"ErrorMessage", "AcknowledgeErrorMessage", "BatchIndexErrorMessage", "Documentation"}
+TEXTS = {"ErrorMessage", "AcknowledgeErrorMessage", "BatchIndexErrorMessage", "Documentation", "StatusDetail"}
 NUMBERED = {"ProducerId": "producer", "MemberId": "member", "SessionId": "session", "ClusterId": "cluster", "LogDir": "folder"}
 MEASURED = {"TotalBytes", "UsableBytes", "FinalizedFeaturesEpoch"}
 OF_QUORUM = {"HighWatermark", "LogEndOffset", "LeaderEpoch"}  # the content of the metadata log differs between implementations

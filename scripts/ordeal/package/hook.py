@@ -9,7 +9,7 @@ from typing import Any
 from hatchling.builders.hooks.plugin.interface import BuildHookInterface
 
 
-class Programs(BuildHookInterface):
+class Programs(BuildHookInterface[Any]):
     def initialize(self, version: str, build_data: dict[str, Any]) -> None:
         if subprocess.run([Path(self.root) / "ordeal", "--check-packages"]).returncode != 0:
             sys.exit(1)  # the launcher has reported the missing packages

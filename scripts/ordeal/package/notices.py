@@ -44,7 +44,7 @@ class Notices:
                 raise _missing(name, f"{file} is missing or empty")
             before = notice.read_bytes() if notice.exists() else b""
             if text not in before:
-                notice.write_bytes(before + b"\n" * bool(before) + text)
+                notice.write_bytes(before + (b"\n" if before else b"") + text)
         if not notice.exists():
             raise _missing(name, "no text was found")
         self._sources[name] = source

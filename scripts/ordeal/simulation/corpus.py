@@ -5,7 +5,7 @@ import random
 import re
 from pathlib import Path
 
-from ordeal.campaign.documents import Row
+from ordeal.campaign.entries import Entry
 from ordeal.errors import usage
 from ordeal.simulation.jobs import Source
 
@@ -30,7 +30,7 @@ class Corpus:
         """A short search has no time for all of them, so their order varies."""
         return random.Random(seed).sample(list(self._files), len(self._files))
 
-    def observe(self, source: Source, row: Row) -> None:
+    def observe(self, source: Source, row: Entry) -> None:
         row["file"] = str(self._files[source.scenario])
         if row["exit"] == 0:
             self._passed.add(source.scenario)

@@ -10,8 +10,9 @@ import subprocess
 import tempfile
 from collections.abc import Iterator, Sequence
 from pathlib import Path
+from typing import cast
 
-from ordeal.campaign.documents import Row
+from ordeal.campaign.entries import Entry
 from ordeal.campaign.jobs import Job, Site
 from ordeal.errors import HARNESS, USAGE, OrdealError
 from ordeal.simulation import simulator
@@ -41,7 +42,7 @@ class Source:
         return [word for pair in itertools.pairwise(self.options) if pair[0] == "--mutate" for word in pair]
 
     def sometimes_twice(self, number: int) -> "Source":
-        return dataclasses.replace(self, flags=[*self.flags, *["--twice"] * (number % TWICE_IN == 0)])
+        return dataclasses.replace(self, flags=[*self.flags, "--twice"]) if number % TWICE_IN == 0 else self
 
     def with_scenario(self, text: str, origin: str) -> "Source":
         return dataclasses.replace(self, options=self.mutations, seed=None, scenario=text, origin=origin, files={})
@@ -73,12 +74,12 @@ class Source:
             raise OrdealError(f"the scenario of seed {self.seed} cannot be generated", detail=done.stderr)
         return done.stdout
 
-    def simulate(self, site: Site | None = None) -> Row:
+    def simulate(self, site: Site | None = None) -> Entry:
         """A simulation that does not pass is stored at the site."""
         with self._arguments() as (words, marks):
             words += ["--marks", str(marks), *self.flags, *(["--out", str(site.out)] if site else [])]
             try:
-                row = simulator.world(words, self.limit_s, self.command)
+                row = cast("Entry", simulator.world(words, self.limit_s, self.command))
             except OrdealError as error:
                 if error.code == USAGE and not self.scenario:
                     raise

@@ -7,7 +7,7 @@ import operator
 from collections import Counter, deque
 from collections.abc import Iterable, Iterator
 
-from ordeal.campaign.documents import Row
+from ordeal.campaign.entries import Entry
 from ordeal.campaign.jobs import Job
 from ordeal.errors import PASS
 from ordeal.simulation.jobs import Source
@@ -52,7 +52,7 @@ class Search:
             else:
                 return
 
-    def learn(self, row: Row) -> Source | None:
+    def learn(self, row: Entry) -> Source | None:
         """Returns the source of a simulation that this search has started."""
         source = self._running.pop(row["job"], None)
         phases = [int.from_bytes(base64.b64decode(text), "little") for text in row.pop("points", ())]  # one bit per point

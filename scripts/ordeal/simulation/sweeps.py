@@ -10,7 +10,7 @@ from pathlib import Path
 
 from ordeal import paths, runs
 from ordeal.campaign import findings
-from ordeal.campaign.documents import Row
+from ordeal.campaign.entries import Entry
 from ordeal.campaign.runner import Runner
 from ordeal.errors import HARNESS, OUTCOME_WORDS, PASS, VIOLATION
 from ordeal.simulation.corpus import Corpus
@@ -40,14 +40,14 @@ class Sweep:
         self, runner: Runner, template: Source, seeds: Iterable[int | None], budget_s: float, corpus: str | None, shrink_s: float = 0
     ):
         self._runner, self._shrink_s, self._corpus = runner, shrink_s, Corpus(Path(corpus)) if corpus else None
-        flags = [*template.flags, *["--points"] * bool(corpus)]
+        flags = [*template.flags, "--points"] if corpus else list(template.flags)
         scenarios = self._corpus.scenarios(time.time_ns()) if self._corpus else ()
         self.search = Search(dataclasses.replace(template.with_files(), flags=flags), seeds, budget_s, scenarios)
         earlier = runner.ledger.rows.values()
         self.marks = Counter(name for row in earlier for name in row["new_marks"])
         self._met = Counter(findings.name_of(row) for row in earlier if row["exit"] != PASS)
 
-    def run(self, total: int = 0) -> Iterator[Row]:
+    def run(self, total: int = 0) -> Iterator[Entry]:
         """Yields each outcome once, and first those of the ledger."""
         for row in list(self._runner.ledger.rows.values()):
             self.search.learn(row)
@@ -58,7 +58,7 @@ class Sweep:
             if self._corpus:
                 self._runner.terminal.line(f"corpus: {count(self._corpus.save(self.search.worth_saving()), 'scenario')}")
 
-    def _refine(self, row: Row) -> None:
+    def _refine(self, row: Entry) -> None:
         source, template, terminal = self.search.learn(row), self.search.template, self._runner.terminal
         if self._corpus and source and source.origin == "corpus":
             self._corpus.observe(source, row)
@@ -77,12 +77,14 @@ class Sweep:
             if is_new and self._shrink_s and row["exit"] == VIOLATION and "folder" in row:
                 terminal.live("shrink", name)
                 done, error = runs.attempt(lambda: template.shrink(run / "scenario.yaml", run / "shrunk.yaml", self._shrink_s))
-                row |= {"shrunk": str(run / "shrunk.yaml")} if done and done.returncode == 0 else {}
-                terminal.lines([f"    not shrunk: {error}"] * bool(error))
+                if done and done.returncode == 0:
+                    row["shrunk"] = str(run / "shrunk.yaml")
+                if error:
+                    terminal.lines([f"    not shrunk: {error}"])
         row |= {"found_after_cpu_s": self.search.cpu_s, "words": template.options, "again": replay_command(row, list(template.options))}
 
 
-def replay_command(row: dict, options: list[str]) -> str:
+def replay_command(row: Entry, options: list[str]) -> str:
     """Returns the command that replays a simulation: from its directory if it was stored, otherwise from its seed and options."""
     if row.get("folder"):
         return f"{paths.COMMAND} replay {shlex.quote(paths.shown(Path(row['folder'])))}"
@@ -93,7 +95,7 @@ def replay_command(row: dict, options: list[str]) -> str:
     return f"{paths.COMMAND} replay " + shlex.join([str(row["seed"]), *options])
 
 
-def lines_of(row: dict) -> list[str]:
+def lines_of(row: Entry) -> list[str]:
     head = f"  seed {row['seed']:<6} {OUTCOME_WORDS.get(row['exit'], '?'):<14} "
     if "digest" in row:
         head += (

@@ -11,8 +11,8 @@ from typing import Any, NamedTuple
 
 from ordeal.errors import meant
 from ordeal.kafka.admin import COORDINATOR_TOPICS
+from ordeal.kafka.client import Partition
 from ordeal.kafka.error_codes import first_error
-from ordeal.situations.cluster import Partition
 from ordeal.situations.faults import AMNESIA, messages, of_processes
 from ordeal.situations.rounds import Rounds
 
@@ -27,7 +27,8 @@ class Step(NamedTuple):
     ends: bool = False
 
     def __str__(self) -> str:
-        return " ".join([*[END] * self.ends, self.verb, *(f"n{node}" for node in self.nodes)])
+        text = " ".join([self.verb, *(f"n{node}" for node in self.nodes)])
+        return f"{END} {text}" if self.ends else text
 
     def describe(self) -> str:
         text = str(VERBS[self.verb].__doc__)
@@ -41,13 +42,13 @@ class ComposedRounds(Rounds):
         active: dict[Step, contextlib.ExitStack] = {}
         self.walk.random_leaders = "none"
         self._first_leaders = {at: self._cluster.roles(at, refresh=False).leader for at in self._partitions()}
-        if self._cluster.effects[RAISE_FEATURE]:
+        if self._cluster.activity.effects[RAISE_FEATURE]:
             self._learn_features()
         ids, controller = self._cluster.nodes, self._cluster.active_controller()  # a step numbers the brokers from 1, whatever their ids
         with self._cluster.failing(), contextlib.ExitStack() as remaining:
             for step in sparing_controller(steps, ids.index(controller) + 1 if controller in ids else 0, len(ids)):
                 on_step(str(step))
-                self._cluster.effects[step.verb] += 0
+                self._cluster.activity.effects[step.verb] += 0
                 if step.ends:
                     active.pop(step._replace(ends=False)).close()
                 elif lasting := VERBS[step.verb](self, *(ids[number - 1] for number in step.nodes)):
@@ -61,20 +62,20 @@ class ComposedRounds(Rounds):
 
     def elect(self, node: int) -> None:
         """X is elected in each partition of the situations in which it is in sync."""
-        self._cluster.effects["elect"] += self._elect({at: [node] for at in self._partitions()})
+        self._cluster.activity.effects["elect"] += self._elect({at: [node] for at in self._partitions()})
 
     def elect_others(self) -> None:
         """A random in-sync follower is elected in each partition of the situations."""
-        self._cluster.effects["elect-others"] += self._elect(dict.fromkeys(self._partitions(), self._cluster.nodes))
+        self._cluster.activity.effects["elect-others"] += self._elect(dict.fromkeys(self._partitions(), self._cluster.nodes))
 
     def elect_back(self) -> None:
         """Each partition of the situations gets back the leader with which it began the round, if that is in sync."""
-        self._cluster.effects["elect-back"] += self._elect({at: [node] for at, node in self._first_leaders.items()})
+        self._cluster.activity.effects["elect-back"] += self._elect({at: [node] for at, node in self._first_leaders.items()})
 
     def elect_coordinator(self, node: int) -> None:
         """X is elected in each partition of the internal topics in which it is in sync."""
         internal = [Partition(topic, number) for topic in COORDINATOR_TOPICS for number in self._cluster.partitions(topic)]
-        self._cluster.effects["elect-coordinator"] += self._elect({at: [node] for at in internal})
+        self._cluster.activity.effects["elect-coordinator"] += self._elect({at: [node] for at in internal})
 
     def raise_feature(self) -> None:
         """A random feature is raised to a higher level. For this step, Apache Kafka 4 starts with the levels of 3.9."""
@@ -85,7 +86,7 @@ class ComposedRounds(Rounds):
             level = self._random.randint(finalized[name] + 1, supported[name])
             request = {"timeoutMs": 1000 * cluster.time_scale, "FeatureUpdates": [{"Feature": name, "MaxVersionLevel": level}]}
             if not first_error(cluster.call(cluster.controller(), "UpdateFeatures", request)):
-                cluster.effects[RAISE_FEATURE] += 1
+                cluster.activity.effects[RAISE_FEATURE] += 1
                 return
 
     def _learn_features(self) -> None:
@@ -94,7 +95,7 @@ class ComposedRounds(Rounds):
         self._cluster.features = self._cluster.features | applied  # a new object, because episodes are reading the old one
 
     def _partitions(self) -> list[Partition]:
-        return [*(subject.model.at for subject in self.walk.subjects), *set().union(*self._cluster.in_use.copy().values())]
+        return [*(subject.model.at for subject in self.walk.subjects), *set().union(*self._cluster.activity.in_use.copy().values())]
 
     def _elect(self, candidates: dict[Partition, list[int]]) -> int:
         """Returns the number of new leaders."""
@@ -115,7 +116,7 @@ class ComposedRounds(Rounds):
         self.walk.random_leaders = "any"
         yield
         self.walk.random_leaders = "none"
-        self._cluster.effects["shuffle"] += sum(subject.model.roles.leader != leader for subject, leader in before.items())
+        self._cluster.activity.effects["shuffle"] += sum(subject.model.roles.leader != leader for subject, leader in before.items())
 
     @contextlib.contextmanager
     def move_logs(self) -> Iterator[None]:
@@ -137,7 +138,7 @@ class ComposedRounds(Rounds):
                 directory = chance.choice(described)  # the current one cancels a move
                 move = {"Path": directory["LogDir"], "Topics": [{"Name": at.topic, "Partitions": [at.number]}]}
                 error = first_error(cluster.call(node, "AlterReplicaLogDirs", {"Dirs": [move]}))
-                cluster.effects[MOVE_LOGS] += not error and not any(topic["Partitions"] for topic in directory["Topics"])
+                cluster.activity.effects[MOVE_LOGS] += not error and not any(topic["Partitions"] for topic in directory["Topics"])
 
     def delay_records(self, leader: int, follower: int) -> Lasting:
         """Each fetch response of the leader X takes the time of two steps to reach the follower Y."""
@@ -153,7 +154,7 @@ class ComposedRounds(Rounds):
 
     def _apis_of_followers(self) -> list[str]:
         """Before Kafka 2.7, a follower looks up where to truncate with a request of its own."""
-        return ["Fetch", *["OffsetForLeaderEpoch"] * self._cluster.uses_zookeeper]
+        return ["Fetch", "OffsetForLeaderEpoch"] if self._cluster.uses_zookeeper else ["Fetch"]
 
     def hold_markers(self, node: int) -> Lasting:
         """The transaction markers of other brokers do not reach X."""

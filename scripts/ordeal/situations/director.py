@@ -41,6 +41,8 @@ REST_MAX_S = 5
 FIRST_WRITE_S = 30
 WALK_PAUSE_S = 0.3  # the walk leaves the CPUs to a generation of the search
 COMPARISON_S, STALLED_MAX = 1.5, 3  # a listed round waits no longer for its comparison, and not for this many partitions
+FEATURE_POLL_S = 1  # a round raises a feature at most once
+REST_POLL_S = 0.2  # short beside the longest rest
 
 
 class Director:
@@ -101,14 +103,14 @@ class Director:
 
     def stop_faults(self) -> bool:
         """Returns true once every fault is healed."""
-        self._cluster.faults_over.set()
+        self._cluster.faults.over.set()
         self._is_healed |= not self._is_faulting  # a round that begins now injects nothing
         self.check()
         return self._is_healed
 
     def begin_last_checks(self, healthy: bool) -> None:
         if healthy:
-            self._cluster.calm_since = self._cluster.pace.now()
+            self._cluster.faults.calm_since = self._cluster.pace.now()
         else:
             self._cluster.closed.set()
         self._recovered.set()
@@ -120,7 +122,7 @@ class Director:
         return ended
 
     def close(self) -> None:
-        self._cluster.faults_over.set()
+        self._cluster.faults.over.set()
         self._cluster.close()
         self._recovered.set()
         self._workload_began.set()
@@ -146,7 +148,7 @@ class Director:
 
     def _confirm(self, features: Features) -> None:
         self._recovered.wait()
-        if self._cluster.calm_since is not None:
+        if self._cluster.faults.calm_since is not None:
             features.confirm()
 
     def _pursue(self, pursuit: Pursuit) -> None:
@@ -157,7 +159,7 @@ class Director:
 
     def _await_new_feature(self) -> bool:
         before = self._cluster.features.copy()
-        while composed.RAISE_FEATURE in self._verbs and not self._cluster.faults_over.wait(1):
+        while composed.RAISE_FEATURE in self._verbs and not self._cluster.faults.over.wait(FEATURE_POLL_S):
             if self._cluster.features != before:
                 return True
         return False
@@ -194,7 +196,7 @@ class Director:
 
     def _retire(self, walk: Walk, earlier_findings: Collection[str]) -> None:
         """The messages of a violation remain, and so does the first topic that shows a finding."""
-        if self._compare(walk) or self._cluster.faults_over.is_set():
+        if self._compare(walk) or self._cluster.faults.over.is_set():
             return
         if not any(subject.violations for subject in walk.subjects):
             wire.file_of(self._journal.run, walk.episode.name).unlink(missing_ok=True)
@@ -241,7 +243,7 @@ class Director:
             return
 
         def stopped(verb: str, nodes: Sequence[int]) -> contextlib.AbstractContextManager[None]:
-            rounds.wait_until(lambda: self.is_searching_alone or self.is_workload_ready or self._cluster.faults_over.is_set(), math.inf)
+            rounds.wait_until(lambda: self.is_searching_alone or self.is_workload_ready or self._cluster.faults.over.is_set(), math.inf)
             return rounds.stopped(verb, nodes)
 
         self.round = "of the search"
@@ -253,7 +255,7 @@ class Director:
 
     def _patiently(self, step: Callable[[], Result]) -> Result:
         """Repeats a step for as long as the brokers are too busy to respond."""
-        while not self._cluster.faults_over.is_set():
+        while not self._cluster.faults.over.is_set():
             with contextlib.suppress(NoValidResponse):
                 return step()
         return step()
@@ -262,7 +264,7 @@ class Director:
     def _walking(self, walk: Walk) -> Iterator[None]:
         def repeat(step: Callable[[], float]) -> None:
             delay_s = 0.0
-            while not (ended.wait(self._cluster.pace.extend(delay_s)) or self._cluster.faults_over.is_set()):
+            while not (ended.wait(self._cluster.pace.extend(delay_s)) or self._cluster.faults.over.is_set()):
                 with contextlib.suppress(NotReached):  # the walk's checks allow for requests with an unknown outcome
                     delay_s = WALK_PAUSE_S if self._generations.is_running else step()
 
@@ -312,8 +314,8 @@ class Director:
         for chosen in itertools.islice(order(rounds.available, self._seed), count or None):
             deadline = time.monotonic() + REST_MAX_S * self._cluster.time_scale
             while self.rounds_ended and self.served_share < SERVED_SHARE and time.monotonic() < deadline:
-                rounds.wait(0.2)
+                rounds.wait(REST_POLL_S)
             yield catalog.name_of(chosen)
         self.has_rounds_left = False
-        self._cluster.faults_over.wait()
+        self._cluster.faults.over.wait()
         raise TimeIsUp

@@ -3,9 +3,11 @@
 import threading
 from collections.abc import Callable
 
+from ordeal.kafka.client import Partition
+from ordeal.kafka.routing import Coordinator, Destination
 from ordeal.situations.choices import DISTURBANCE, NONE
-from ordeal.situations.cluster import Cluster, Partition
-from ordeal.situations.episode import Coordinator, Destination, Episode
+from ordeal.situations.cluster import Cluster
+from ordeal.situations.episode import Episode
 
 ELECTION, RETURN, RESTART = "an election", "a former leader's return", "a restart"
 REBUILD, MOVE = "a rebuilt replica", "a reassignment to a spare broker"

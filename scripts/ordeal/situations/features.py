@@ -9,14 +9,16 @@ from typing import NamedTuple
 from ordeal.kafka.error_codes import RETRIABLE
 from ordeal.situations.clients.logs import Log, logs
 from ordeal.situations.cluster import Cluster, only
-from ordeal.situations.episode import EARLIEST, TOPIC, TOPIC_PREFIX, Episode, Reply
+from ordeal.situations.episode import EARLIEST, TOPIC, TOPIC_PREFIX, Episode
 from ordeal.situations.journal import Journal
 from ordeal.situations.outcomes import NotReached, Unsupported, Violation
+from ordeal.situations.replies import Reply
 
 AREA, NAME = "features", "advertised-features"
 SITUATIONS = {NAME: "A broker other than Ordeal's and Apache Kafka gets each administrative request that the other situations rely on."}
 EFFECT_S = 3  # for the requests, and again for their effect
 SETTING, VALUE = "retention.ms", "123456789"
+EFFECT_POLL_S = 0.05
 
 
 class Request(NamedTuple):
@@ -150,7 +152,7 @@ class Features:
             self._allow_time(episode)
             with contextlib.suppress(NotReached):  # the time is up
                 while not request.has_effect():
-                    episode.sleep(0.05)
+                    episode.sleep(EFFECT_POLL_S)
                 return None
             return episode, request
 

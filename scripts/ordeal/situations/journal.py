@@ -7,30 +7,16 @@ import time
 from collections import Counter
 from collections.abc import Mapping
 from pathlib import Path
-from typing import Any
+from typing import Any, Unpack
 
 from ordeal import paths
 from ordeal.defects.explanation import Explainer, Explanation
 from ordeal.defects.finding import Finding
 from ordeal.errors import OrdealError
 from ordeal.situations.choices import Choices, Offered
+from ordeal.situations.events import REQUIRED, Details, Event, Kind
 
 FILE = "situations.jsonl"
-Row = dict[str, Any]
-FIELDS: dict[str, dict[str, type]] = {
-    "start": {"schema": int, "situations": dict},
-    "round": {"name": str, "t": int},
-    "offered": {"choices": dict},
-    "compared": {"cases": int},
-    "difference": {"situation": str, "text": str, "steps": list},
-    "step": {"name": str},
-    "failing": {"name": str},
-    "minimized": {},
-    "reached": {"situation": str},
-    "missed": {"situation": str, "why": str},
-    "violation": {"situation": str, "property": str, "text": str, "defect": str, "since": int, "t": int, "steps": list},
-    "end": {},
-}
 
 
 class Journal:
@@ -44,14 +30,17 @@ class Journal:
         self.run, self._explainer = run, explainer or Explainer(run, "")
         self.diagnosing = threading.Lock()  # held while an episode is repeated to find a cause
         self._lock, self._explaining = threading.Lock(), threading.Lock()
-        self._append("start", schema=1, situations=catalog, has_observations=True)
+        self._append("start", schema=1, situations=dict(catalog), has_observations=True)
 
     def record_offered(self, offered: Offered) -> None:
-        self._append("offered", choices=offered)
+        self._append("offered", choices=dict(offered))
 
     def record_reached(self, situation: str, variation: str = "", choices: Choices | None = None) -> None:
         self.reached[situation] += 1
-        self._append("reached", situation=situation, variation=variation, **({"choices": choices} if choices else {}))
+        details: Details = {"situation": situation, "variation": variation}
+        if choices:
+            details["choices"] = dict(choices)
+        self._append("reached", **details)
 
     def record_missed(self, situation: str, why: str) -> None:
         self._append("missed", situation=situation, why=why)
@@ -119,7 +108,7 @@ class Journal:
     def record_end(self) -> None:
         self._append("end")
 
-    def _append(self, event: str, **fields: object) -> None:
+    def _append(self, event: Kind, **fields: Unpack[Details]) -> None:
         with self._lock, (self.run / FILE).open("a") as out:
             out.write(json.dumps({"t": time.monotonic_ns(), "event": event, **fields}) + "\n")
 
@@ -129,15 +118,15 @@ def _are_choices(choices: Any, is_offer: bool) -> bool:
     return all(isinstance(values, list) and all(isinstance(one, str) for one in values) for values in lists)
 
 
-def read_events(run: Path) -> list[Row]:
+def read_events(run: Path) -> list[Event]:
     """An interrupted trial may have left no file, or an incomplete last line. Neither has the event `end`."""
-    path, events = run / FILE, list[Row]()
+    path, events = run / FILE, list[Event]()
     for number, line in enumerate(path.read_bytes().splitlines(keepends=True) if path.exists() else [], 1):
         if not line.strip():
             continue
         try:
             event = json.loads(line)
-            valid = all(isinstance(event[name], kind) for name, kind in FIELDS[event["event"]].items())
+            valid = all(isinstance(event[name], kind) for name, kind in REQUIRED[event["event"]].items())
             valid = valid and (event["event"] == "start") == (not events) and event.get("schema", 1) == 1
             if valid and event["event"] == "violation":
                 Finding.of_row(event)

@@ -9,9 +9,9 @@ from ordeal.defects.finding import Circumstance, Finding
 from ordeal.errors import OrdealError
 from ordeal.situations import settings
 from ordeal.situations.cluster import Cluster
-from ordeal.situations.episode import STALL_S
 from ordeal.situations.episodes import table_rules
 from ordeal.situations.journal import Journal
+from ordeal.situations.session import STALL_S
 from ordeal.tail import Tail, last_lines
 from ordeal.testbed.nemesis import Nemesis
 
@@ -26,6 +26,7 @@ SITUATIONS = {
         "classic-group": "of the members of a classic group",
         "consumer-group": "of the members of a consumer group",
         "share-group": "of the members of a share group",
+        "streams-group": "of the members of a streams group",
         "share-partition": "to acquire and acknowledge records",
         "offset-expiry": "to commit offsets that expire",
         "admin": "for administrative changes that are invalid or only validated",
@@ -68,6 +69,7 @@ NEEDS = {
     "probe-table": OF_LOGS,
     "probe-transactions": {**OF_LOGS, **OF_GROUPS, "InitProducerId": 4, "TxnOffsetCommit": 3, "EndTxn": 2},
     "probe-classic-group": OF_CLASSIC_GROUPS,
+    "probe-streams-group": {**OF_GROUPS, "StreamsGroupHeartbeat": 1, "StreamsGroupDescribe": 1, "OffsetCommit": 10, "streams.version": 1},
     "probe-admin": {"CreateTopics": 4, "DeleteTopics": 1, "DescribeConfigs": 1},
     **dict.fromkeys(("probe-consumer-group", "probe-offset-expiry"), OF_CONSUMER_GROUPS),
     **dict.fromkeys(("probe-share-group", "probe-share-partition"), OF_SHARE_GROUPS),
@@ -94,7 +96,7 @@ def obstacle(cluster: Cluster, situation: str) -> str:
     """Returns why the probe's model may not hold for these brokers, or an empty string."""
     for name, oldest in (OF_ALL | NEEDS[situation] | ({} if cluster.is_foreign else FIRST_KAFKA)).items():
         if {**cluster.features, **cluster.newest_versions}.get(name, -1) < oldest:
-            return f"the brokers {cluster.unusable.get(name) or f'do not support version {oldest} of {name}'}"
+            return cluster.describe_lack(name, oldest)
     if cluster.uses_zookeeper:
         return "the models do not cover clusters with ZooKeeper"
     if cluster.guest_prefix and not cluster.given_settings and not cluster.is_foreign:

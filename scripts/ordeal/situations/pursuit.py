@@ -12,9 +12,10 @@ from ordeal.situations import catalog, causes, choices, disturbances, guest, set
 from ordeal.situations.causes import Form
 from ordeal.situations.choices import DISTURBANCE, NONE, Offered
 from ordeal.situations.cluster import Cluster
-from ordeal.situations.episode import ELECTION, OFFLOAD, QUIET, RESTART, STALL_S, TOPIC_PREFIX, Episode
+from ordeal.situations.episode import ELECTION, OFFLOAD, QUIET, RESTART, TOPIC_PREFIX, Episode
 from ordeal.situations.journal import Journal
 from ordeal.situations.outcomes import NoRace, NotReached, Unserved, Unsupported, Violation
+from ordeal.situations.session import STALL_S
 
 TOPICS_MAX = 30  # per situation
 STAGGER_S = 0.3  # the first episodes begin within this time
@@ -74,13 +75,13 @@ class Pursuit:
         """Repeats the situation in each variation. Returns whether the last episodes are still to run."""
         cluster, rest_s = self._cluster, self._random.uniform(0, STAGGER_S) / self._cluster.time_scale
         topics_max = guest.TOPICS_MAX if cluster.guest_prefix else TOPICS_MAX
-        while self._topics < topics_max and not cluster.faults_over.wait(cluster.pace.extend(rest_s * cluster.time_scale)):
+        while self._topics < topics_max and not cluster.faults.over.wait(cluster.pace.extend(rest_s * cluster.time_scale)):
             disturbed_request = 1 + int(self._random.random() * min(self._requests, DISTURBED_REQUEST_MAX))
             form = Form(next(self._variations), self._next_version(), next(self._choices), disturbed_request)
             ended, is_new_finding = self._attempt(self._episode(form), form)
             if is_new_finding or (isinstance(ended, Unsupported) and not await_new_feature()):
                 return False
-            is_late = cluster.calm_since and cluster.pace.now() - cluster.calm_since > STALL_S * cluster.time_scale
+            is_late = cluster.faults.calm_since and cluster.pace.now() - cluster.faults.calm_since > STALL_S * cluster.time_scale
             if ended and is_late and not isinstance(ended, Unserved):
                 return False  # it has waited for a calm cluster already
             if isinstance(ended, Unserved) or not ended:
@@ -107,7 +108,7 @@ class Pursuit:
         was_starved = self._cluster.pace.watch_starvation()
         for number in itertools.count(1):
             ended, _ = self._attempt(episode := self._episode(form), form)
-            if not isinstance(ended, Unserved) or self._cluster.calm_since is None:
+            if not isinstance(ended, Unserved) or self._cluster.faults.calm_since is None:
                 return not isinstance(ended, Violation)
             if keys := settings.changing_responses(self._cluster.given_settings):
                 self._journal.record_turned_off(self._situation, f"{ended}, which {keys[0]} may explain", f"the setting {keys[0]}")

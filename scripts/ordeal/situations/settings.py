@@ -52,6 +52,7 @@ CHANGE_RESPONSES = {
     "probe-*-group": ("group.coordinator.rebalance.protocols", "group.max.*", "offset.metadata.max.bytes", "offsets.retention.minutes"),
     "probe-offset-expiry": ("group.coordinator.rebalance.protocols", "group.max.*", "group.consumer.*", "offsets.retention.minutes"),
     "probe-consumer-group": ("group.consumer.*",),
+    "probe-streams-group": ("group.streams.*",),
     "probe-share-*": ("group.coordinator.rebalance.protocols", "group.share.*", "errors.deadletterqueue.*"),
     "probe-admin": ("num.partitions", "default.replication.factor"),
 }  # fmt: skip

@@ -29,6 +29,7 @@ PACKAGES = "apt-get install -y docker.io"
 ENGINE = "start it: systemctl start docker, or dockerd as root; a trial starts no daemon"
 TIMEOUT_S = 120  # a busy engine can be many times slower than an idle one
 BUILD_S = 900
+HOLDER_POLL_S, HOLDER_EXIT_S = 0.05, 20
 
 
 class Docker:
@@ -115,7 +116,7 @@ class Containers:
             pid = int(done.stdout.strip() or 0) if done.returncode == 0 else 0
             if pid and program_of(pid) == b"cat":  # until its exec, the process is still the container runtime
                 return pid
-            time.sleep(0.05)
+            time.sleep(HOLDER_POLL_S)
         if pid and holder.client.poll() is None:
             raise OrdealError(
                 f"process {pid}, which Docker says holds {name}, does not exist on this machine",
@@ -138,7 +139,7 @@ class Containers:
             client.stdin.close()
         for client, _ in self._holders.values():
             try:
-                client.wait(20)
+                client.wait(HOLDER_EXIT_S)
             except subprocess.TimeoutExpired:
                 client.kill()
                 client.wait()

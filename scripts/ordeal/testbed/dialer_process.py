@@ -10,6 +10,8 @@ from ordeal.errors import OrdealError
 from ordeal.testbed import dialer
 from ordeal.testbed.nemesis import Nemesis
 
+START_S = 30  # for a Python process, also on a slow machine
+
 
 @contextlib.contextmanager
 def opened(nemesis: Nemesis, directory: Path) -> Iterator[dialer.Dialer]:
@@ -21,7 +23,7 @@ def opened(nemesis: Nemesis, directory: Path) -> Iterator[dialer.Dialer]:
             name = Path(scratch).name  # an earlier dialer may not have exited yet
             nemesis.call("spawn", id=name, kind="client", host="harness", argv=argv, cwd=str(directory), stdout=log, stderr=log)
             try:
-                made.wait(30)
+                made.wait(START_S)
             except TimeoutError as error:
                 raise OrdealError("the process that dials into the trial's network did not start", f"its log: {log}") from error
             yield made

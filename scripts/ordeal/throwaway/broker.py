@@ -153,7 +153,7 @@ class Broker(Cluster):
         return self._node_from("move_coordinator", group=group, transactional_id=transactional_id, to=to)
 
     def rebalance(self, group: str) -> None:
-        """A member joins and leaves a classic group. With the consumer protocol, the members are removed and have to rejoin."""
+        """A member joins and leaves a classic group. Those of a consumer or streams group are removed and have to rejoin."""
         self._running().call("rebalance", group=group)
 
     def fence(self, transactional_id: str) -> None:

@@ -99,7 +99,7 @@ def show(found: dict[str, Any], terminal: Terminal) -> None:
         terminal.lines(f"{INDENT}  {line}".rstrip() for line in lines)
 
     where = f"the service {found['service']}" if found["service"] else f"the image {found['image']}" if found["image"] else ""
-    commands = [f"{stage}: " * bool(stage) + (line or "(the image's own command)") for stage, line in found["commands"].items()]
+    commands = [(f"{stage}: " if stage else "") + (line or "(the image's own command)") for stage, line in found["commands"].items()]
     title = f"{count(found['instances'], 'instance')} {f'of {where}' if where else 'in ' + found['directory']}"
     section("command", title, "\n".join(commands).splitlines())
     for name, line in found["services"].items():

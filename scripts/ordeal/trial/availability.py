@@ -6,6 +6,7 @@ from ordeal.defects.explanation import Explanation
 from ordeal.defects.finding import Finding
 from ordeal.terminal import seconds
 from ordeal.trial.verdict_builder import VerdictBuilder
+from ordeal.verdict_document import Property, Violation
 
 Row = dict[str, Any]
 NAME = "unavailable"
@@ -49,17 +50,17 @@ def apply_limit(verdict: VerdictBuilder, measured: Row, limit_s: float) -> None:
     limit = seconds(limit_s)
     too_long = [outage for outage in measured["outages"] if length_s(outage) > limit_s]
     unchecked = "" if too_long else _why_unchecked(measured)
-    status = "violated" if too_long else "unknown" if unchecked else "held"
     why = unchecked or f"--max-unavailable is {limit}" + "".join(f"; {text}" for text in longest(measured))
     says = "While clients are waiting, no partition goes longer than --max-unavailable without an acknowledged write or a delivery."
-    row: Row = {
+    row: Property = {
         "name": NAME,
         "title": f"no partition is unavailable for more than {limit}",
         "says": says,
         "area": AREA,
         "promised": "promised",
+        "status": "violated" if too_long else "unknown" if unchecked else "held",
     }
-    row |= {"status": status, "checked": not unchecked, "count": len(too_long), "by_client": 0, "violated": len(too_long), "why": why}
+    row |= {"checked": not unchecked, "count": len(too_long), "by_client": 0, "violated": len(too_long), "why": why}
     verdict.properties.append(row | {"first_violation": len(verdict.violations) if too_long else None})
     verdict.violations += [_violation(outage, limit) for outage in too_long[:EXAMPLES]]
     if too_long:
@@ -80,9 +81,9 @@ def _why_unchecked(measured: Row) -> str:
     return f"{unread[0]} never delivered a record" if unread else ""
 
 
-def _violation(outage: Row, limit: str) -> Row:
+def _violation(outage: Row, limit: str) -> Violation:
     story = [f"{describe(outage)}, although clients were waiting", f"guaranteed: --max-unavailable is {limit}"]
-    found = {
+    return {
         "property": NAME,
         "status": "violated",
         "title": describe(outage),
@@ -90,5 +91,7 @@ def _violation(outage: Row, limit: str) -> Row:
         "operations": [],
         "records": [],
         "trace": [],
+        "faults": outage["faults"],
+        "from_ns": outage["from_ns"],
+        "to_ns": outage["to_ns"],
     }
-    return found | {key: outage[key] for key in ("faults", "from_ns", "to_ns")}

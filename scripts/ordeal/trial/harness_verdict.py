@@ -14,6 +14,7 @@ from ordeal.jvm import suspects
 from ordeal.situations.journal import read_events
 from ordeal.trial import advice, availability, history_verdict, situation_verdict, step_tests
 from ordeal.trial.verdict_builder import Row, VerdictBuilder
+from ordeal.verdict_document import Verdict, Violation
 
 NO_RECOVERY = "the cluster did not recover"
 OF_RUNNING_CLUSTERS = ("external", "docker", "ssh", "kubernetes")
@@ -30,7 +31,7 @@ FIELDS: dict[str, Any] = {
 }  # fmt: skip
 
 
-def complete(checked: Row, run: Path, promise: str | None, list_all: Callable[[], list[Row]]) -> Row:
+def complete(checked: Verdict, run: Path, promise: str | None, list_all: Callable[[], list[Violation]]) -> Verdict:
     """`promise` replaces the trial's guarantee sets, and `list_all` returns every violation of the history."""
     trial, verdict = _read_trial(run), VerdictBuilder(checked)
     spec, phases = trial.setdefault("spec", {}), trial.get("phases", {})
@@ -48,25 +49,26 @@ def complete(checked: Row, run: Path, promise: str | None, list_all: Callable[[]
     if spec.get("situations"):
         situation_verdict.apply(verdict, run, events, explainer, spec.get("required_situations", ()), faults)
     if option := spec.get("situations_turned_off_by"):
-        verdict.add("turned_off", {"by": str(option), "what": "the situations"})
+        verdict.add_turned_off(str(option), "the situations")
         if str(option).removeprefix("--target ") in OF_RUNNING_CLUSTERS and verdict.is_passing():
-            verdict.add("next", {"text": MORE_FOR_RUNNING_CLUSTERS, "command": ""})
+            verdict.advise({"text": MORE_FOR_RUNNING_CLUSTERS, "command": ""})
     if limit_s := spec.get("max_unavailable_s"):
         availability.apply_limit(verdict, measured, limit_s)
     _add_breakdowns(verdict, trial, times)
     advice.apply(verdict, run, trial, events, explainer)
     step_tests.add_to(verdict, trial)
-    verdict.add("notes", *suspects.add_to(verdict.violations, run))
+    verdict.note(*suspects.add_to(verdict.violations, run))
     notes = trial.get("notes") or []
-    verdict.add("notes", *map(str, notes if isinstance(notes, list) else [notes]), *availability.stalls(measured, faults))
-    verdict.add("notes", *pace.notes_of(trial.get("pace", {})))
+    verdict.note(*map(str, notes if isinstance(notes, list) else [notes]), *availability.stalls(measured, faults))
+    verdict.note(*pace.notes_of(trial.get("pace", {})))
     return verdict.build()
 
 
-def unchecked(checked: Row, names: list[str]) -> dict[str, str]:
+def unchecked(checked: Verdict, names: list[str]) -> dict[str, str]:
     """Returns those of the properties that the run has no evidence for, with the reasons."""
-    rows, absent = {row["name"]: row for row in checked["properties"]}, {"checked": False, "why": "the history has none of its operations"}
-    return {name: row["why"] for name in names if not (row := rows.get(name, absent))["checked"]}
+    rows = {row["name"]: row for row in checked["properties"]}
+    absent = "the history has none of its operations"
+    return {name: rows[name]["why"] if name in rows else absent for name in names if name not in rows or not rows[name]["checked"]}
 
 
 def _add_breakdowns(verdict: VerdictBuilder, trial: Row, times: tuple[int, int]) -> None:

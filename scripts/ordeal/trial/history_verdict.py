@@ -8,13 +8,18 @@ from ordeal.defects.explanation import Explainer, Explanation
 from ordeal.defects.finding import Circumstance, Finding
 from ordeal.defects.table import OF_TRANSACTION_INPUTS, OF_TRANSACTION_RECORDS
 from ordeal.defects.transactions import Span, Transactions
-from ordeal.trial.verdict_builder import Row, VerdictBuilder
+from ordeal.trial.verdict_builder import VerdictBuilder
+from ordeal.verdict_document import Property, Violation
 
 OF_ONE_OFFSET = ("lost-write", "vanished-read", "inconsistent-offsets")  # the log has another record there, or none
 
 
 def apply(
-    verdict: VerdictBuilder, explainer: Explainer, list_all: Callable[[], list[Row]], times: tuple[int, int], transactions: Transactions
+    verdict: VerdictBuilder,
+    explainer: Explainer,
+    list_all: Callable[[], list[Violation]],
+    times: tuple[int, int],
+    transactions: Transactions,
 ) -> None:
     """The checker lists only a few violations per property, unless `list_all` is called. `times` are those of the workload."""
     for row in [row for row in verdict.properties if row["status"] == "violated"]:
@@ -37,12 +42,12 @@ def apply(
         for finding, explanation in zip(findings, explanations):
             verdict.add_finding(finding, explanation, "allowed" if explanation.accepted_by else "violated")
         for violation, explanation in zip(listed, explanations):
-            violation.update(defect=explanation.defect, status="allowed" if is_accepted else "violated")
+            violation.update({"defect": explanation.defect, "status": "allowed" if is_accepted else "violated"})
         if is_accepted:
             verdict.allow(row, explanations[0].accepted_by)
 
 
-def _of_property(violations: list[Row], row: Row) -> list[Row]:
+def _of_property(violations: list[Violation], row: Property) -> list[Violation]:
     return [one for one in violations if (one["property"], one["status"]) == (row["name"], "violated")]
 
 
@@ -52,10 +57,12 @@ def _resemblance(explanations: list[Explanation], count: int) -> Explanation:
     return next((one for one in explanations if one.resembles), Explanation())
 
 
-def _finding(violation: Row, times: tuple[int, int], transactions: Transactions) -> Finding:
+def _finding(violation: Violation, times: tuple[int, int], transactions: Transactions) -> Finding:
     offsets: dict[str, list[int]] = defaultdict(list)
     for operation in (one for one in violation["operations"] if one.get("topic") is not None):
-        offsets[f"{operation['topic']}/{operation['partition']}"] += [operation["offset"]] * (operation["offset"] is not None)
+        of_partition = offsets[f"{operation['topic']}/{operation['partition']}"]  # it is listed even without an offset
+        if operation["offset"] is not None:
+            of_partition.append(operation["offset"])
     return Finding(
         violation["property"],
         violation["title"],
@@ -70,7 +77,7 @@ def _finding(violation: Row, times: tuple[int, int], transactions: Transactions)
     )
 
 
-def _affected(violation: Row, transactions: Transactions) -> list[Span]:
+def _affected(violation: Violation, transactions: Transactions) -> list[Span]:
     if violation["property"] in OF_TRANSACTION_RECORDS:
         return transactions.first_sender(violation["operations"])
     return transactions.concerned(violation["operations"]) if violation["property"] in OF_TRANSACTION_INPUTS else []

@@ -49,7 +49,10 @@ def supported_faults(target: Target, run: Path, wipes: bool) -> list[str]:
         verbs.append(faults.MESSAGE)
     syncs = spec.target == "ordeal" and spec.durability == "fsync" and "log.flush.interval.messages" not in spec.settings
     if "loop devices" in able and shutil.disk_usage(run).free > VOLUMES_FROM_BYTES:
-        verbs += [faults.POWER_CUT] * syncs + [faults.AMNESIA] * wipes
+        if syncs:
+            verbs.append(faults.POWER_CUT)
+        if wipes:
+            verbs.append(faults.AMNESIA)
     return sorted(verb for verb in verbs if not settings.matches(verb, target.unsupported()))
 
 
@@ -78,7 +81,7 @@ def _is_disposable(target: Target) -> bool:
 def _own_cluster(target: Target, brokers: Mapping[int, Endpoint], dial: Dial) -> Cluster:
     """Describes brokers that the trial may change in any way."""
     has_metadata_log = target.software.partition(" ")[0] in ("ordeal", "kafka") and target.controllers != "zookeeper"
-    cluster = Cluster(brokers, dial, target.patience, target.spec.addresses.port(REPLICATION) * target.controlled, has_metadata_log)
+    cluster = Cluster(brokers, dial, target.patience, target.spec.addresses.port(REPLICATION) if target.controlled else 0, has_metadata_log)
     cluster.is_reference, cluster.is_foreign = target.controllers == "ordeal", target.software == OTHER
     cluster.can_isolate = target.controlled and faults.PARTITION in target.spec.faults and not cluster.is_foreign
     cluster.given_settings, cluster.has_short_timers = target.spec.settings, target.name in ("ordeal", "kafka", "ordeal-containers")
@@ -112,7 +115,8 @@ class SituationPhases:
             self.pace.start(run)
             resources.callback(self.pace.close)
             spec = target.spec
-            self._director = Director(self._cluster, self.journal, spec.seed, spec.rounds, spec.sought_finding * spec.minimizes_round)
+            minimized = spec.sought_finding if spec.minimizes_round else ""
+            self._director = Director(self._cluster, self.journal, spec.seed, spec.rounds, minimized)
             resources.callback(self._director.close)
             self._director.start(self._situations, self._injector, target.servers(), self.rounds_awaited, searches_first(target))
             if isinstance(target, ExternalCluster) and searches_first(target):
@@ -165,8 +169,9 @@ class SituationPhases:
     def event(self, event: dict[str, Any]) -> None:
         if self._probes and (event.get("event"), event.get("id")) == ("client.exit", probes.PROCESS):
             self._probes.on_exit()
-        if event.get("event") == "node.exit" and not event.get("expected") and self._target.spec.rounds:
-            self._crashed += [event["node"]] * (len(self._monitor.crashes) <= RESTARTS_MAX)
+        has_crashed = event.get("event") == "node.exit" and not event.get("expected")
+        if has_crashed and self._target.spec.rounds and len(self._monitor.crashes) <= RESTARTS_MAX:
+            self._crashed.append(event["node"])
 
     def _restart_crashed(self) -> None:
         """The verdict reports the crash, and the remaining rounds can still show something else."""
@@ -186,7 +191,7 @@ class SituationPhases:
         self._director.is_workload_ready = self._is_workload_ready()
         if self._probes:
             self._probes.poll()
-        if not self._cluster.faults_over.is_set():
+        if not self._cluster.faults.over.is_set():
             self._measure_service()
 
     def _is_workload_ready(self) -> bool:
@@ -250,18 +255,20 @@ class SituationPhases:
         self._monitor.observers.remove(self)
         self.close()
         served = f"the workload's writes were served {self._director.served_share:.0%} of the time"
-        self._terminal.phase("settle", f"{self.line()}, with {count(self._cluster.transactions, 'transaction')} · {served}")
+        self._terminal.phase("settle", f"{self.line()}, with {count(self._cluster.activity.transactions, 'transaction')} · {served}")
 
     def unmet(self) -> list[str]:
         """The nemesis verifies faults, but not the other steps of a round."""
-        verbs, effects = composed.verbs_of(self._target.spec.rounds) - {composed.IDLE}, self._cluster.effects
+        verbs, effects = composed.verbs_of(self._target.spec.rounds) - {composed.IDLE}, self._cluster.activity.effects
         if not verbs <= set(composed.WITHOUT_FAULT):  # a fault may rightly prevent an election
             verbs = effects.keys() & {composed.RAISE_FEATURE, composed.MOVE_LOGS}
         idle = [verb for verb in sorted(verbs) if not effects[verb]]
         reasons = [f"the step {verb} never took effect" for verb in idle]
         if self._lacks_rounds() and not self.journal.alarm:
             reasons.append(f"only {self._director.rounds_ended} of {self.rounds_awaited} rounds of faults ran")
-        return reasons + ["no record was offloaded to tiered storage"] * (effects.get(OFFLOAD) == 0)
+        if effects.get(OFFLOAD) == 0:
+            reasons.append("no record was offloaded to tiered storage")
+        return reasons
 
     def close(self) -> None:
         self._resources.close()

@@ -9,11 +9,13 @@ from ordeal.defects.explanation import Explainer, Explanation
 from ordeal.defects.finding import Finding
 from ordeal.defects.table import KNOWN_DEFECTS
 from ordeal.situations import catalog, choices, features
+from ordeal.situations.events import Event
 from ordeal.situations.journal import FILE
 from ordeal.situations.replication import observations, wire
 from ordeal.situations.replication.checks import COMPARED
 from ordeal.terminal import count
 from ordeal.trial.verdict_builder import Row, VerdictBuilder
+from ordeal.verdict_document import Property, Situation, Verdict, Violation
 
 STEPS_SHOWN = 16
 EXAMPLES = 3  # per finding and property
@@ -62,7 +64,7 @@ PROPERTIES = {
 
 
 def apply(
-    verdict: VerdictBuilder, run: Path, events: list[Row], explainer: Explainer, required: Collection[str], faults: list[Row]
+    verdict: VerdictBuilder, run: Path, events: list[Event], explainer: Explainer, required: Collection[str], faults: list[Row]
 ) -> None:
     if events:
         findings, unchecked = _findings(run, events)
@@ -71,7 +73,8 @@ def apply(
         _add_violations(verdict, explained, events, faults)
         _add_doubts(verdict, rows, events, required)
         _add_turned_off(verdict, rows, events)
-        verdict.add("situations", *rows.values())
+        for row in rows.values():
+            verdict.add_situation(row)
         _add_coverage(verdict, events)
         _add_differences(verdict, events)
         if unchecked and events[-1]["event"] == "end":
@@ -80,7 +83,7 @@ def apply(
         verdict.doubt(f"the situations were not completed, or {FILE} is incomplete")
 
 
-def shortest_case(verdict: Row) -> list[str]:
+def shortest_case(verdict: Verdict) -> list[str]:
     """Returns the terminal's lines for the first generated case that has failed and was reduced."""
     for violation in verdict.get("violations", []):
         if violation["status"] == "violated" and violation.get("situation") in catalog.AREAS["search"] and violation.get("needs"):
@@ -89,7 +92,7 @@ def shortest_case(verdict: Row) -> list[str]:
     return []
 
 
-def _findings(run: Path, events: list[Row]) -> tuple[list[Finding], list[str]]:
+def _findings(run: Path, events: list[Event]) -> tuple[list[Finding], list[str]]:
     """Derives the violations of replication again. Also returns the topics for which that is not possible.
 
     A listed round that has passed leaves no observations.
@@ -105,24 +108,27 @@ def _findings(run: Path, events: list[Row]) -> tuple[list[Finding], list[str]]:
     return sorted(others + derived, key=lambda finding: finding.t), sorted(needed - complete.keys())
 
 
-def _summary(name: str, description: str, events: list[Row], explained: list[tuple[Finding, Explanation]]) -> Row:
+def _summary(name: str, description: str, events: list[Event], explained: list[tuple[Finding, Explanation]]) -> Situation:
     own = [event for event in events if event.get("situation") == name]
     reasons = Counter(event["why"] for event in own if event["event"] == "missed")
     violations = [explanation for finding, explanation in explained if finding.situation == name]
     reached = sum(event["event"] == "reached" for event in own) + len(violations)
     lacks = [event["why"] for event in own if event.get("is_unsupported")] if not reached else []
     why = "" if reached else lacks[0] if lacks else reasons.most_common(1)[0][0] if reasons else "it was not observed"
-    status = "held" if reached else "not-reached"
+    row = Situation(name=name, description=description, reached=reached, violations=len(violations), why=why, status="held")
     if violations:
-        status = "allowed" if all(one.accepted_by for one in violations) else "violated"
-    row = {"name": name, "description": description, "reached": reached, "violations": len(violations), "why": why, "status": status}
-    return row | ({"unsupported": True} if lacks else {})
+        row["status"] = "allowed" if all(one.accepted_by for one in violations) else "violated"
+    elif not reached:
+        row["status"] = "not-reached"
+    if lacks:
+        row["unsupported"] = True
+    return row
 
 
-def _add_doubts(verdict: VerdictBuilder, rows: dict[str, Row], events: list[Row], required: Collection[str]) -> None:
+def _add_doubts(verdict: VerdictBuilder, rows: dict[str, Situation], events: list[Event], required: Collection[str]) -> None:
     def doubt(names: Collection[str], reason: str) -> None:
         for row in (rows[name] for name in names if name in rows and rows[name]["status"] != "violated"):
-            row.update(status="unknown", why=row["why"] or reason)
+            row.update({"status": "unknown", "why": row["why"] or reason})
         verdict.doubt(reason)
 
     missed = [event for event in events if event["event"] == "missed"]
@@ -139,29 +145,28 @@ def _add_doubts(verdict: VerdictBuilder, rows: dict[str, Row], events: list[Row]
         doubt(rows, f"no situation was reached: {next(iter(rows.values()))['why']}")
 
 
-def _add_coverage(verdict: VerdictBuilder, events: list[Row]) -> None:
+def _add_coverage(verdict: VerdictBuilder, events: list[Event]) -> None:
     if offered := [event["choices"] for event in events if event["event"] == "offered"]:
         pairs, missing = choices.coverage(offered, (event.get("choices", {}) for event in events if event["event"] == "reached"))
         verdict.set_coverage({"pairs": pairs, "covered": pairs - len(missing), "missing": missing})
 
 
-def _add_differences(verdict: VerdictBuilder, events: list[Row]) -> None:
+def _add_differences(verdict: VerdictBuilder, events: list[Event]) -> None:
     texts = [event["text"] for event in events if event["event"] == "difference"]
     if cases := sum(event["cases"] for event in events if event["event"] == "compared"):
-        verdict.add(
-            "notes", f"{count(cases, 'generated case')} also ran on Ordeal's broker, with {count(len(texts), 'confirmed difference')}"
-        )
-    verdict.add("notes", *(f"unlike on Ordeal's broker, which may be wrong: {text} ({FILE} has the steps)" for text in texts))
+        verdict.note(f"{count(cases, 'generated case')} also ran on Ordeal's broker, with {count(len(texts), 'confirmed difference')}")
+    verdict.note(*(f"unlike on Ordeal's broker, which may be wrong: {text} ({FILE} has the steps)" for text in texts))
 
 
-def _add_turned_off(verdict: VerdictBuilder, rows: dict[str, Row], events: list[Row]) -> None:
+def _add_turned_off(verdict: VerdictBuilder, rows: dict[str, Situation], events: list[Event]) -> None:
     names: dict[str, dict[str, None]] = defaultdict(dict)
     for event in (event for event in events if event.get("option") and event.get("situation") in rows):
         names[str(event["option"])][event["situation"]] = None
-    verdict.add("turned_off", *({"by": option, "what": ", ".join(some)} for option, some in names.items()))
+    for option, some in names.items():
+        verdict.add_turned_off(option, ", ".join(some))
 
 
-def _add_violations(verdict: VerdictBuilder, explained: list[tuple[Finding, Explanation]], events: list[Row], faults: list[Row]) -> None:
+def _add_violations(verdict: VerdictBuilder, explained: list[tuple[Finding, Explanation]], events: list[Event], faults: list[Row]) -> None:
     rounds = {one["topic"]: one["name"] for one in events if one["event"] == "round" and one.get("topic", wire.TOPIC) != wire.TOPIC}
     counts = Counter(explanation.name_of(finding) for finding, explanation in explained if not explanation.accepted_by)
     shown: Counter[tuple[str, str]] = Counter()
@@ -170,14 +175,16 @@ def _add_violations(verdict: VerdictBuilder, explained: list[tuple[Finding, Expl
         verdict.add_finding(finding, explanation, "allowed" if is_accepted else "violated", listed_round=rounds.get(finding.prefix, ""))
         row = _property(verdict, finding.property)
         is_undecided = row["status"] == "unknown" and row.get("checked", True)
-        row.update(checked=True, count=row["count"] + 1, violated=row["violated"] + (not is_accepted))
+        row["checked"], row["count"] = True, row["count"] + 1
+        if not is_accepted:
+            row["violated"] += 1
         shown[name, finding.property] += 1
         if shown[name, finding.property] > EXAMPLES:
             continue
         if row["status"] != "violated" and not (is_accepted and is_undecided):
             why = explanation.accepted_by or f"it was violated in the situation {finding.situation}"
-            promised, status = ("allowed", "allowed") if is_accepted else ("promised", "violated")
-            row.update(status=status, promised=promised, why=why, first_violation=len(verdict.violations))
+            row["status"], row["promised"] = ("allowed", "allowed") if is_accepted else ("violated", "promised")
+            row["why"], row["first_violation"] = why, len(verdict.violations)
         verdict.violations.append(_violation(finding, explanation, events[0]["situations"].get(finding.situation, ""), faults))
         if number := counts.pop(name, 0):
             known = f"known defect {explanation.defect}; " if explanation.defect else ""
@@ -185,26 +192,21 @@ def _add_violations(verdict: VerdictBuilder, explained: list[tuple[Finding, Expl
             verdict.fail(f"{finding.property}: {finding.description()} ({known}{times} in {finding.situation})")
 
 
-def _violation(finding: Finding, explanation: Explanation, description: str, faults: list[Row]) -> Row:
+def _violation(finding: Finding, explanation: Explanation, description: str, faults: list[Row]) -> Violation:
     end = finding.t
     active = [one["id"] for one in faults if (one.get("begin_ns") or end) < end and (one.get("heal_ns") or end) > finding.since]
     story = [finding.description(), f"situation {finding.situation}: {description}"]
     if explanation.defect:
         story.append(f"this is the known defect {explanation.defect}: {KNOWN_DEFECTS[explanation.defect].summary}")
-    return (
-        {
-            "property": finding.property,
-            "status": "allowed" if explanation.accepted_by else "violated",
-            "title": finding.text,
-            "story": story,
-        }
-        | {"operations": [], "records": [], "trace": [], "from_ns": finding.since, "to_ns": end, "faults": active}
-        | {"situation": finding.situation, "defect": explanation.defect or None, "steps": finding.steps, "needs": finding.needs}
-    )
+    return Violation(
+        property=finding.property, status="allowed" if explanation.accepted_by else "violated", title=finding.text, story=story,
+        operations=[], records=[], trace=[], from_ns=finding.since, to_ns=end, faults=active,
+        situation=finding.situation, defect=explanation.defect or None, steps=finding.steps, needs=finding.needs,
+    )  # fmt: skip
 
 
-def _property(verdict: VerdictBuilder, name: str) -> Row:
+def _property(verdict: VerdictBuilder, name: str) -> Property:
     if not any(row["name"] == name for row in verdict.properties):
-        row = {"name": name, "title": PROPERTIES.get(name, f"no {name} occurs"), "says": "", "area": AREA, "status": "held"}
-        verdict.properties.append(row | {"count": 0, "by_client": 0, "violated": 0})
+        title = PROPERTIES.get(name, f"no {name} occurs")
+        verdict.properties.append(Property(name=name, title=title, says="", area=AREA, status="held", count=0, by_client=0, violated=0))
     return next(row for row in verdict.properties if row["name"] == name)

@@ -69,11 +69,11 @@ def for_junit(step: Step) -> list[str]:
 
 
 def add_to(verdict: VerdictBuilder, trial: Row) -> None:
-    failed = next((one for one in verdict.violations if one["status"] == "violated"), {})
-    if step := step_named(str(failed.get("step") or "")):
+    failed = next((one.get("step") for one in verdict.violations if one["status"] == "violated"), None)
+    if step := step_named(str(failed or "")):
         is_java = OF_A_JVM.search(json.dumps(trial["spec"].get("app")))
         text = f"To inject this fault in a {'JUnit' if is_java else 'pytest'} test of your own:"
-        verdict.add("next", {"text": text, "command": "", "code": "\n".join(for_junit(step) if is_java else for_pytest(step))})
+        verdict.advise({"text": text, "command": "", "code": "\n".join(for_junit(step) if is_java else for_pytest(step))})
 
 
 def _method(step: Step) -> str:

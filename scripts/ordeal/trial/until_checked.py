@@ -7,7 +7,7 @@ consistent snapshot and its anomalies mean nothing. It only decides when the wor
 import shutil
 import time
 from pathlib import Path
-from typing import Any
+from typing import cast
 
 from ordeal.config import catalog
 from ordeal.config.spec import Spec
@@ -16,6 +16,7 @@ from ordeal.monitoring.monitor import Monitor
 from ordeal.trial import verdict
 from ordeal.trial.client_hosts import ClientHosts
 from ordeal.trial.harness_verdict import unchecked
+from ordeal.verdict_document import Verdict
 
 AFTER_DRAIN = "forgotten-record"  # no sample can decide this, because records are always waiting for their delivery
 INTERVAL_S = 1.0
@@ -62,7 +63,7 @@ class UntilChecked:
         enough = list(ended.values()).count("verified") >= max(1, self._spec.min_faults)
         return status["plan"]["over"] or (enough and ended.keys() >= set(self._spec.steps))
 
-    def _check_sample(self) -> dict[str, Any]:
+    def _check_sample(self) -> Verdict:
         sample = self._run / "sample"
         (sample / "history").mkdir(parents=True)
         try:
@@ -72,6 +73,6 @@ class UntilChecked:
             (sample / "faults.jsonl").write_bytes(faults[: faults.rfind(b"\n") + 1])
             for name in ("trial.json", "nodes"):
                 (sample / name).symlink_to(Path("..", name))
-            return verdict.of_cluster(sample, None, "--out", "-")
+            return cast("Verdict", verdict.of_cluster(sample, None, "--out", "-"))
         finally:
             shutil.rmtree(sample)

@@ -2,14 +2,14 @@
 
 from collections import Counter
 from dataclasses import dataclass, field
-from typing import Any, Literal
+from typing import Any
 
 from ordeal.defects.explanation import Explanation
 from ordeal.defects.finding import Finding
 from ordeal.defects.sources import source_of
+from ordeal.verdict_document import Advice, Coverage, Outcome, Property, Situation, Status, Verdict
 
 Row = dict[str, Any]
-Status = Literal["violated", "unknown", "allowed"]
 OF_EXAMPLE = ("property", "situation", "text", "since", "t", "offsets", "prefix", "steps", "step_times", "needs", "unix_s")
 
 
@@ -28,18 +28,18 @@ class Group:
 
 
 class VerdictBuilder:
-    def __init__(self, checked: Row):
-        self.properties: list[Row] = checked["properties"]
-        self.violations: list[Row] = checked["violations"]
+    def __init__(self, checked: Verdict):
+        self.properties = checked["properties"]
+        self.violations = checked["violations"]
         self.groups: dict[str, Group] = {}
         self._document = checked
-        self._missing_evidence: list[str] = checked.pop("missing_evidence", [])
+        self._missing_evidence = checked.pop("missing_evidence", [])
 
     def has_reason(self, reason: str) -> bool:
         return reason in self._document["reasons"]
 
     def is_passing(self) -> bool:
-        return bool(self._document["verdict"] == "pass")
+        return self._document["verdict"] == "pass"
 
     def fail(self, reason: str) -> None:
         self._demote("fail", reason, reason)
@@ -52,11 +52,20 @@ class VerdictBuilder:
         """Explains the outcome without changing it."""
         self._document["reasons"].append(reason)
 
-    def add(self, section: Literal["notes", "situations", "turned_off", "next"], *items: object) -> None:
-        if items:
-            self._document.setdefault(section, []).extend(items)
+    def note(self, *notes: str) -> None:
+        if notes:
+            self._document.setdefault("notes", []).extend(notes)
 
-    def set_coverage(self, of_choices: Row) -> None:
+    def advise(self, advice: Advice) -> None:
+        self._document.setdefault("next", []).append(advice)
+
+    def add_situation(self, situation: Situation) -> None:
+        self._document.setdefault("situations", []).append(situation)
+
+    def add_turned_off(self, option: str, what: str) -> None:
+        self._document.setdefault("turned_off", []).append({"by": option, "what": what})
+
+    def set_coverage(self, of_choices: Coverage) -> None:
         self._document["choices"] = of_choices
 
     def add_finding(self, finding: Finding, explanation: Explanation, status: Status, count: int = 1, listed_round: str = "") -> None:
@@ -67,31 +76,31 @@ class VerdictBuilder:
         group.examples.setdefault(listed_round, finding)
         group.counts[listed_round] += count
 
-    def allow(self, row: Row, why: str) -> None:
+    def allow(self, row: Property, why: str) -> None:
         """Takes back the checker's failure for one property. It must precede any other change of the outcome."""
         document, violated = self._document, [one for one in self.properties if one["status"] == "violated"]
         assert document["verdict"] == "fail" and row in violated
         # The checker's reasons begin with one per weak setting, and one per violated property.
         reasons = [one["violated"] if one["name"] == "settings" else 1 for one in violated]
         del document["reasons"][sum(reasons[: violated.index(row)])]
-        row.update(status="allowed", promised="allowed", violated=0, why=why)
+        row.update({"status": "allowed", "promised": "allowed", "violated": 0, "why": why})
         if len(violated) > 1:
             document["sentence"] = document["reasons"][0]
         elif self._missing_evidence:
-            document.update(verdict="unknown", sentence=f"inconclusive: {self._missing_evidence[0]}")
+            document.update({"verdict": "unknown", "sentence": f"inconclusive: {self._missing_evidence[0]}"})
         else:
-            document.update(verdict="pass", sentence="no guarantee was violated, except by an accepted defect")
+            document.update({"verdict": "pass", "sentence": "no guarantee was violated, except by an accepted defect"})
 
-    def build(self) -> Row:
+    def build(self) -> Verdict:
         ordered = sorted(self.groups.items(), key=lambda item: item[1].first().t)
         rules = {row["name"]: row.get("title", "") for row in self.properties}
         return self._document | {"findings": [_row_of(name, group, rules) for name, group in ordered]}
 
-    def _demote(self, outcome: str, reason: str, sentence: str) -> None:
+    def _demote(self, outcome: Outcome, reason: str, sentence: str) -> None:
         if self._document["verdict"] in ("fail", outcome):
             self.remark(reason)
         else:
-            self._document.update(verdict=outcome, sentence=sentence, reasons=[reason, *self._document["reasons"]])
+            self._document.update({"verdict": outcome, "sentence": sentence, "reasons": [reason, *self._document["reasons"]]})
 
 
 def _row_of(name: str, group: Group, rules: dict[str, str]) -> Row:

@@ -106,7 +106,8 @@ def every_mutant(root: Path) -> list[Mutant]:
         starts: dict[str, list[int]] = {}
         for start, original, kind, changed in _sites(text):
             known = starts.setdefault(original, [])
-            known += [start] * (start not in known)
+            if start not in known:
+                known.append(start)
             found.append(Mutant(str(file.relative_to(root)), text.count("\n", 0, start) + 1, kind, original, changed, known.index(start)))
     return found
 

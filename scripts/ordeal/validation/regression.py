@@ -13,6 +13,7 @@ from pathlib import Path
 from ordeal import capacity, facts, paths, targets
 from ordeal.campaign import ledger, runner, shards
 from ordeal.campaign.documents import Row
+from ordeal.campaign.entries import Entry
 from ordeal.compare import progress, sides
 from ordeal.config.spec import Spec
 from ordeal.errors import PASS, UNKNOWN, VIOLATION, usage, worst
@@ -53,7 +54,7 @@ def run(arguments: argparse.Namespace, terminal: Terminal) -> int:
     with runner.Runner(own, arguments, terminal) as campaign:
         campaign.jobs, campaign.terminal_of_trials = arguments.jobs or _clusters_at_once(target), progress.LiveOnly(terminal)
         queue = regression_trials.jobs_for(trials, may_share=isinstance(target, KafkaBroker) and target.mode == KRAFT)
-        results: list[Row] = []
+        results: list[Entry] = []
         for row in campaign.run(queue, trials=True):
             results += row["cases"]
             outcomes = ", ".join(f"{one['name']} {word(one['exit'])}" for one in row["cases"])
@@ -66,10 +67,10 @@ def run(arguments: argparse.Namespace, terminal: Terminal) -> int:
     document = describe(rows, title, command) | {"took_s": round(time.monotonic() - began, 1)}
     document |= {"versions": facts.versions() | target.versions(), "machine": facts.machine(campaign.directory)}
     page = write_all(campaign.directory, document)
-    items = [{"item": row["id"], "exit": row["exit"] or PASS} for row in rows]
+    items = [Entry(item=of_bug["id"], exit=of_bug["exit"] or PASS) for of_bug in rows]
     shards.record(own, runner.identity_of(arguments), [bug.id for bug in every], items)
-    for row in rows if arguments.json else ():
-        print(json.dumps(row), flush=True)
+    for of_bug in rows if arguments.json else ():
+        print(json.dumps(of_bug), flush=True)
     _show(document, terminal)
     terminal.line(f"      report  {paths.shown(page)} · {seconds(document['took_s'])}")
     return int(document["exit"])
@@ -120,7 +121,7 @@ def _clusters_at_once(target: Target) -> int:
     return max(1, min(int(per_cpu * capacity.cpus()), capacity.memory() // memory))
 
 
-def row_of(bug: Bug, command: str, why_untested: str, trials: Sequence[Row], wanted: int) -> Row:
+def row_of(bug: Bug, command: str, why_untested: str, trials: Sequence[Entry], wanted: int) -> Row:
     """The `exit` of an untested bug is None. A bug passes only if all of its trials have run and passed."""
     row = {"id": bug.id, "names": bug.names, "summary": bug.summary, "scenario": bug.scenario, "command": command, "trials": trials}
     if why_untested:

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 
 from ordeal.campaign import jobs
-from ordeal.campaign.documents import Row
+from ordeal.campaign.entries import Entry
 from ordeal.compare import series
 from ordeal.config.spec import Spec
 from ordeal.errors import HARNESS, PASS, UNKNOWN, VIOLATION, worst
@@ -45,7 +45,7 @@ def jobs_for(cases: Sequence[Case], may_share: bool) -> list[jobs.Job]:
     return [jobs.Job(f"{part[0].name}-{part[0].seed}", part[0].seed, functools.partial(_run_all, part)) for part in parts]
 
 
-def _run_all(cases: list[Case], site: jobs.Site) -> Row:
+def _run_all(cases: list[Case], site: jobs.Site) -> Entry:
     with contextlib.closing(SharedCluster(site.out / f"cluster-{cases[0].name}-{cases[0].seed}")) as cluster:
         results = [_decide(case, cluster, cluster.trial if len(cases) > 1 else Trial, site) for case in cases]
     code = worst([result["exit"] for result in results])
@@ -53,7 +53,7 @@ def _run_all(cases: list[Case], site: jobs.Site) -> Row:
     return {"exit": code, "named": first["name"], "sentence": first["sentence"], "cases": results}
 
 
-def _decide(case: Case, cluster: SharedCluster, make: jobs.MakeTrial, site: jobs.Site) -> Row:
+def _decide(case: Case, cluster: SharedCluster, make: jobs.MakeTrial, site: jobs.Site) -> Entry:
     """Only a missed state is retried. A crash or a cluster that does not recover may be the bug itself."""
     for attempt in itertools.count():
         job = jobs.trial_job(f"{case.name}-{case.seed + attempt}", case.spec_of(attempt), functools.partial(series.measure, []), make=make)
@@ -63,11 +63,11 @@ def _decide(case: Case, cluster: SharedCluster, make: jobs.MakeTrial, site: jobs
         code, sentence = conclusion(row, case.spec.script["property"])
         if code != UNKNOWN or row["undecided"] or attempt + 1 == ATTEMPTS:
             break
-    facts = {"name": case.name, "seed": job.seed, "run": row["folder"], "attempts": attempt + 1, "took_s": row["took_s"]}
+    facts: Entry = {"name": case.name, "seed": job.seed, "run": row["folder"], "attempts": attempt + 1, "took_s": row["took_s"]}
     return facts | {"exit": code, "sentence": sentence, "violated": row.get("violated", [])}
 
 
-def conclusion(row: Row, needed: str) -> tuple[int, str]:
+def conclusion(row: Entry, needed: str) -> tuple[int, str]:
     """Returns the exit code of a trial's outcome and its reason. Any violation counts, but a pass only if `needed` was checked."""
     if "error" in row:
         return HARNESS, row["error"]

@@ -1,5 +1,6 @@
 """Tests our share groups (KIP-932) with librdkafka: their start offset, their isolation level, and their state after restarts."""
 
+import functools
 import subprocess
 import sys
 import time
@@ -7,6 +8,8 @@ import time
 import pytest
 from cluster import Cluster
 from harness import until
+
+from ordeal.kafka.admin import call, endpoints
 
 QUICK = {"group.share.min.heartbeat.interval.ms": 100, "group.share.heartbeat.interval.ms": 100, "group.share.assignment.interval.ms": 0,
          "offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1,
@@ -54,10 +57,10 @@ class Queue:
     def write(self, *values, **more):
         from confluent_kafka import Producer
 
-        producer = Producer(self.at)
+        producer, errors = Producer(self.at), []
         for value in values:
-            producer.produce(self.name, value, **more)
-        assert producer.flush(60) == 0
+            producer.produce(self.name, value, on_delivery=lambda error, _: errors.append(error), **more)
+        assert producer.flush(60) == 0 and not any(errors), errors
 
     def consumer(self):
         from confluent_kafka import ShareConsumer
@@ -125,7 +128,8 @@ def test_a_share_group_gets_every_record_of_an_added_partition(quick):
     until(lambda: queue.write("warm-up") or len(consumer.poll(0.2)), 60, "the group reads")
     consumer.close()
     queue.admin.create_partitions([NewPartitions("grown", 2)])["grown"].result(60)
-    until(lambda: len(queue.admin.list_topics("grown", 30).topics["grown"].partitions) == 2, 30, "the partition exists")
+    views = [functools.partial(call, broker, "Metadata", 9, {"Topics": [{"Name": "grown"}]}) for broker in endpoints(quick.bootstrap)]
+    until(lambda: all(len(view()["Topics"][0]["Partitions"]) == 2 for view in views), 30, "every broker lists the partition")
     queue.write("first", "last", partition=1)
     assert ("first", 1) in queue.work_off("last")
 

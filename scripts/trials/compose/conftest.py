@@ -2,7 +2,7 @@ import shutil
 
 import kafka_image
 import pytest
-from engine import Engine
+from engine import Engine, serving
 
 from ordeal.terminal import Terminal
 from ordeal.targets.docker import projects
@@ -12,11 +12,7 @@ from ordeal.testbed import containers
 @pytest.fixture(scope="session")
 def docker():
     """DOCKER_HOST for the programs under test; the tests are skipped, and say why, where no engine can be had."""
-    engine = Engine().start()
-    if not engine.host:
-        pytest.skip(engine.why)
-    yield {"DOCKER_HOST": engine.host}
-    engine.stop()
+    yield from serving(Engine())
 
 
 @pytest.fixture(scope="module")

@@ -7,13 +7,17 @@ import tempfile
 import time
 from pathlib import Path
 
+import pytest
+
 START_S = 90
 
 
 class Engine:
     """DOCKER_HOST of an engine that answers; `why` says why there is none."""
 
-    def __init__(self):
+    def __init__(self, default_bridge: bool = False):
+        """Without the default bridge, a container has a network only if it names one."""
+        self._default_bridge = default_bridge
         self.host, self.why, self._child, self._folder = "", "", None, None
 
     def start(self) -> "Engine":
@@ -37,7 +41,8 @@ class Engine:
         host = f"unix://{self._folder}/docker.sock"
         # No rules in the host's firewall and no bridge of its own: what the tests need makes its own network.
         command = ["dockerd", "--data-root", str(self._folder / "data"), "--exec-root", str(self._folder / "exec"), "--host", host,
-                   "--pidfile", str(self._folder / "pid"), "--bridge", "none"]
+                   "--pidfile", str(self._folder / "pid")]
+        command += [] if self._default_bridge else ["--bridge", "none"]
         command += [] if firewall else ["--iptables=false", "--ip-masq=false", "--ip-forward=false"]
         with open(self._folder / "log", "wb") as log:
             self._child = subprocess.Popen(command, stdout=log, stderr=log, stdin=subprocess.DEVNULL, start_new_session=True)
@@ -67,6 +72,16 @@ class Engine:
             except subprocess.TimeoutExpired:
                 self._child.kill()
                 self._child.wait()
+        if self._folder and self._default_bridge:
+            subprocess.run(["ip", "link", "delete", "docker0"], capture_output=True)
         if self._folder:
             shutil.rmtree(self._folder, ignore_errors=True)
             self._folder = None
+
+
+def serving(engine: Engine):
+    """The body of a fixture that yields the engine's environment variables."""
+    if not engine.start().host:
+        pytest.skip(engine.why)
+    yield {"DOCKER_HOST": engine.host}
+    engine.stop()

@@ -1,7 +1,6 @@
 """Compose files in common shapes get a verdict without options that describe the cluster."""
 
 import json
-import re
 import shutil
 from pathlib import Path
 
@@ -24,12 +23,7 @@ def run_shape(client, image, kafka, tmp_path):
         (project / "data").mkdir()
         (project / "data").chmod(0o777)
         done = ordeal(tmp_path, "run", "--compose", str(project / f"{name}.yaml"), "--yes", "--accept", "known", *options, timeout_s=900)
-        # After a kill, Kafka can reject a retried batch that it has. The client then duplicates it (docs/evidence/findings.md).
-        rejected = any("OutOfOrderSequenceException" in log.read_text() for log in tmp_path.glob("latest/nodes/*/broker.log"))
-        if done.returncode:
-            assert rejected and re.search(r"^(FAIL|UNKNOWN  inconclusive:) +duplicate", done.stdout, re.MULTILINE), told(done)
-            assert {one["name"] for one in verdict(tmp_path)["properties"] if one["status"] == "violated"} <= {"duplicate"}, told(done)
-        assert healed(tmp_path) and not any((project / "data").iterdir()), told(done)
+        assert done.returncode == 0 and healed(tmp_path) and not any((project / "data").iterdir()), told(done)
 
     return run
 

@@ -12,6 +12,7 @@ import apps
 import junit
 import pytest
 from cluster import free_ports
+from engine import Engine, serving
 from harness import ROOT, told, until
 
 from ordeal.bench import abilities
@@ -26,6 +27,12 @@ WITHOUT_PULLS = {
     "TESTCONTAINERS_CHECKS_DISABLE": "true",
     "TESTCONTAINERS_HOST_OVERRIDE": "localhost",
 }
+
+
+@pytest.fixture(scope="module")
+def docker():
+    """The JUnit extension publishes ports, which needs the default bridge."""
+    yield from serving(Engine(default_bridge=True))
 
 
 @pytest.fixture(scope="module")

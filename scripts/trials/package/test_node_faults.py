@@ -6,11 +6,13 @@ import signal
 import socket
 
 import pytest
+import streams_members
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 from harness import processes_of, until
 
 from ordeal import Broker, OrdealError
 from ordeal.kafka import admin
+from ordeal.kafka.error_codes import Error
 from ordeal.situations.clients.logs import batch_of
 
 WAIT_S = 90
@@ -112,6 +114,13 @@ def test_a_rebalance_assigns_the_partitions_again(broker, settings):
         broker.rebalance("g")
         until(lambda: consumer.poll(0.05) or len(assigned) > 1, WAIT_S, "the second assignment")
     assert len(assigned) > 1
+
+
+def test_a_rebalance_removes_the_members_of_a_streams_group(broker):
+    coordinator = admin.endpoints(broker.bootstrap)[broker.coordinator("g") - 1]
+    epoch = until(lambda: streams_members.with_tasks(coordinator), WAIT_S, "the first assignment")
+    broker.rebalance("g")
+    assert streams_members.heartbeat(coordinator, epoch)["ErrorCode"] == Error.UNKNOWN_MEMBER_ID
 
 
 def test_a_fenced_producer_cannot_commit(broker):

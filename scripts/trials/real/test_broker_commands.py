@@ -8,16 +8,20 @@ import sys
 import pytest
 from harness import ROOT, ordeal, told, verdict
 
-from ordeal import paths
+from ordeal import Broker, paths
 
 pytestmark = pytest.mark.cpus(0.5)
 TRIALS = ROOT / "scripts" / "trials"
 WITHOUT_FAULTS = "time: 4s\nrounds: [idle]\nworkload: {name: log, rate: 200}\n"
 
 
+def command(name, backend, *arguments):
+    program = ["env", f"PYTHONPATH={ROOT / 'scripts'}:{TRIALS}", sys.executable, str(TRIALS / "programs" / name), str(backend)]
+    return "--broker-command", " ".join([shlex.join(program), "{address} {client}", *arguments])
+
+
 def disguised(*flaws):
-    program = ["env", f"PYTHONPATH={ROOT / 'scripts'}:{TRIALS}", sys.executable, str(TRIALS / "programs" / "disguised_broker.py")]
-    return "--broker-command", " ".join([shlex.join([*program, str(paths.binary("ordeal-broker"))]), "{address} {client} {data}", *flaws])
+    return command("disguised_broker.py", paths.binary("ordeal-broker"), "{data}", *flaws)
 
 
 def situations(runs):
@@ -108,6 +112,21 @@ def test_a_correct_cluster_without_elections_passes_and_faults_cause_its_failove
     done = ordeal(tmp_path, "run", *disguised("{peers}"), "--rate", "300", timeout_s=900)
     assert done.returncode == 0, told(done)
     assert situations(tmp_path)["retry-after-failover"]["status"] == "held"
+
+
+@pytest.mark.long
+def test_a_correct_leaderless_cluster_passes(tmp_path):
+    with Broker(proxy=False) as store:
+        done = ordeal(tmp_path, "run", *command("leaderless_broker.py", store.bootstrap, "{peers}"), "--testbed", "loopback", timeout_s=900)
+    assert done.returncode == 0, told(done)
+    assert situations(tmp_path)["retry-after-failover"]["status"] == "held"
+
+
+@pytest.mark.long
+def test_replay_starts_the_same_command(tmp_path):
+    assert ordeal(tmp_path, "run", *disguised("ignores-new-partitions"), *plan(tmp_path, "features")).returncode == 1
+    done = ordeal(tmp_path, "replay", "latest")
+    assert done.returncode == 1 and "ignored-new-partition" in done.stdout, told(done)
 
 
 @pytest.mark.long

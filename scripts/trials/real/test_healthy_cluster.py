@@ -16,7 +16,7 @@ from ordeal import Broker
 from ordeal.defects.explanation import Explainer
 from ordeal.errors import HARNESS, OrdealError
 from ordeal.kafka import admin, survey
-from ordeal.situations import catalog, episode, faults
+from ordeal.situations import catalog, episode, faults, session
 from ordeal.situations.clients.logs import logs
 from ordeal.situations.clients.producers import Transactional
 from ordeal.situations.cluster import Cluster
@@ -50,7 +50,7 @@ def healthy(settings=REQUIRED):
     with Broker(1, settings=settings) as broker:
         brokers = admin.discover_brokers(admin.endpoints(broker.bootstrap))
         with contextlib.closing(Cluster(brokers, socket.create_connection, time_scale=1)) as cluster:
-            cluster.calm_since = time.monotonic()
+            cluster.faults.calm_since = time.monotonic()
             yield broker, cluster
 
 
@@ -80,17 +80,17 @@ def test_a_valid_request_must_succeed_unless_something_explains_its_error(built,
 
 def test_a_guaranteed_effect_must_come_if_the_brokers_have_the_plans_timers(built, tmp_path, monkeypatch):
     for name in ("STALL_S", "LONG_STALL_S"):
-        monkeypatch.setattr(episode, name, 0)
+        monkeypatch.setattr(session, name, 0)
     with healthy({"log.retention.check.interval.ms": 3_600_000}) as (_, cluster):
-        cluster.calm_since, until_configured = None, episode.Episode.until_configured
+        cluster.faults.calm_since, until_configured = None, episode.Episode.until_configured
 
         def once_calm(self, *arguments):
             """Only the wait for the effect may give up this early."""
-            cluster.calm_since = time.monotonic()
+            cluster.faults.calm_since = time.monotonic()
             return until_configured(self, *arguments)
 
         def anew(self, *arguments, topic=episode.Episode.topic):
-            cluster.calm_since = None
+            cluster.faults.calm_since = None
             return topic(self, *arguments)
 
         monkeypatch.setattr(episode.Episode, "until_configured", once_calm)
@@ -101,8 +101,8 @@ def test_a_guaranteed_effect_must_come_if_the_brokers_have_the_plans_timers(buil
 
 
 def test_a_hanging_transaction_is_reported_early_only_if_a_broker_has_logged_its_cause(built, tmp_path, monkeypatch):
-    monkeypatch.setattr(episode, "STALL_S", math.inf)
-    monkeypatch.setattr(episode, "EXPLAINED_STALL_S", 0)
+    monkeypatch.setattr(session, "STALL_S", math.inf)
+    monkeypatch.setattr(session, "EXPLAINED_STALL_S", 0)
     (log_file := tmp_path / "nodes" / "1" / "broker.log").parent.mkdir(parents=True)
     log_file.touch()
     skipped = "Couldn't find leader endpoint for partitions Set({}-0) while trying to send transaction markers for other, these\n"

@@ -35,10 +35,12 @@ def test_the_tutorial_from_start_to_end(tmp_path):
 
 def test_the_guide_to_histories(tmp_path):
     reader = Reader("guides/history.md", tmp_path)
-    shutil.copy(DOCS / "examples" / "transactions.edn", tmp_path)
-    register, transactions = reader.commands()
+    for example in ("set.edn", "transactions.edn"):
+        shutil.copy(DOCS / "examples" / example, tmp_path)
+    register, lossy_set, transactions = reader.commands()
     reader.run(register, FAIL)
     assert (tmp_path / "history.html").is_file()
+    reader.run(lossy_set, FAIL)
     reader.run(transactions, FAIL)
 
 

@@ -6,6 +6,7 @@ import threading
 
 import placed
 import pytest
+import streams_members
 from cluster import Cluster
 from harness import ROOT, until
 
@@ -25,6 +26,10 @@ def joins(cluster):
 def shares(cluster):
     member = {"GroupId": "s", "MemberId": "m", "SubscribedTopicNames": ["t"]}
     return call(("127.0.0.1", cluster.client_ports[0]), "ShareGroupHeartbeat", 1, member)
+
+
+def streams(cluster):
+    return streams_members.heartbeat(("127.0.0.1", cluster.client_ports[0]), group="counts")
 
 
 def released_broker(commit):
@@ -92,12 +97,16 @@ def under_load(cluster, released):
 @pytest.mark.timeout(1800)
 @pytest.mark.cpus(2)
 @pytest.mark.long
-@pytest.mark.parametrize("commit", ["274856e6", "5228d27d"])
+@pytest.mark.parametrize("commit", ["274856e6", "5228d27d", "ead52a54"])
 def test_no_write_fails_or_is_lost_during_an_upgrade(commit, tmp_path):
     released = released_broker(commit)
-    with under_load(Cluster(tmp_path, 3, {"ordeal.metadata.log.max.entries": 8}), released) as restart:
-        for node in (1, 2, 3):
+    cluster = Cluster(tmp_path, 3, {"ordeal.metadata.log.max.entries": 8})
+    with under_load(cluster, released) as restart:
+        for node in (1, 2):
             restart(node)
+        assert streams(cluster)["ErrorCode"] == UNSUPPORTED_VERSION
+        restart(3)
+        until(lambda: streams(cluster)["ErrorCode"] != UNSUPPORTED_VERSION, 30, "streams groups are served")
 
 
 @pytest.mark.timeout(1800)
@@ -117,6 +126,7 @@ def test_nothing_new_is_written_until_every_broker_is_new(tmp_path):
             admin_client.change(BROKER, "1", {"leader.replication.throttled.rate": "1"})
         assert "once every broker has been upgraded" in joins(cluster)["ErrorMessage"]
         assert "once every broker has been upgraded" in shares(cluster)["ErrorMessage"]
+        assert "once every broker has been upgraded" in streams(cluster)["ErrorMessage"]
         assert cluster.stop_node(4) == 0
         for n in range(12):  # so that the released broker is sent a snapshot of the metadata
             placed.create(cluster, f"u{n}", [[1, 2]])
@@ -125,4 +135,4 @@ def test_nothing_new_is_written_until_every_broker_is_new(tmp_path):
         admin_client.move({("t", 0): [4, 2, 3]})
         until(lambda: placed.holders(cluster, "t-0") == [2, 3, 4], 30, "the replica has moved")
         until(lambda: joins(cluster)["ErrorCode"] != UNSUPPORTED_VERSION, 30, "the consumer protocol is served")
-        assert shares(cluster)["ErrorCode"] != UNSUPPORTED_VERSION
+        assert UNSUPPORTED_VERSION not in (shares(cluster)["ErrorCode"], streams(cluster)["ErrorCode"])

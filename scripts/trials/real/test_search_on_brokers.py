@@ -37,8 +37,6 @@ from ordeal.situations.search.restarts import Restart
 from ordeal.situations.settings import REQUIRED
 from ordeal.tail import Tail
 
-UNSUPPORTED = {"generated-streams-group"}  # by Ordeal's broker
-
 
 @pytest.fixture(autouse=True)
 def without_deadlines(monkeypatch):
@@ -85,7 +83,7 @@ def examined(cluster, stopped, case):
 
 
 def test_a_correct_cluster_passes_every_operation(built):
-    cases = [case_of(subject, [*clients.OPERATIONS] * 2) for subject, (clients, _) in SUBJECTS.items() if subject not in UNSUPPORTED]
+    cases = [case_of(subject, [*clients.OPERATIONS] * 2) for subject, (clients, _) in SUBJECTS.items()]
     with restartable_cluster() as (cluster, stopped):
         (generation := Generation(Players(cluster), stopped, victim=1)).allow(600)
         while cases:
@@ -106,7 +104,7 @@ def test_a_correct_cluster_passes_consecutive_writes_to_deleted_topics(built):
 def test_a_correct_cluster_passes_cases_of_every_subject(built, tmp_path):
     events = events_of_generation(tmp_path, SUBJECTS, nodes=4)
     assert [event for event in events if event["event"] == "violation" or event.get("is_undecided")] == []
-    assert {event["situation"] for event in events if event["event"] == "reached"} == SUBJECTS.keys() - UNSUPPORTED
+    assert {event["situation"] for event in events if event["event"] == "reached"} == SUBJECTS.keys()
 
 
 def test_a_bug_that_needs_no_disturbance_breaks_a_prediction(built):
@@ -224,8 +222,8 @@ def test_a_crash_that_keeps_the_workload_from_starting_fails_the_trial(tmp_path)
 
 def test_a_correct_cluster_passes_episodes_with_random_choices(built, tmp_path):
     with restartable_cluster() as (cluster, _):
-        cluster.calm_since, journal = time.monotonic(), Journal(tmp_path, {})
-        cluster.faults_over.set()
+        cluster.faults.calm_since, journal = time.monotonic(), Journal(tmp_path, {})
+        cluster.faults.over.set()
         pursuit, offered = Pursuit(cluster, journal, 1, "retried-batches"), offered_on(cluster)
         combinations = choices.covering(offered, random.Random(1))
         for request, chosen in zip([2, 4, 6] * 6, combinations):
@@ -235,7 +233,7 @@ def test_a_correct_cluster_passes_episodes_with_random_choices(built, tmp_path):
 
 def test_followers_are_read_whatever_request_versions_were_chosen(built):
     with restartable_cluster() as (cluster, _):
-        cluster.calm_since = time.monotonic()
+        cluster.faults.calm_since = time.monotonic()
         (log,) = logs(Episode(cluster, "followers", 1, shape={choices.VERSIONS: "oldest"}))
         log.produce(batch_of({"key": "value"})).ok()
         for node in cluster.nodes:

@@ -87,9 +87,11 @@ def test_an_application_gets_the_settings(tmp_path):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("security", ["ssl", "sasl_plaintext", "sasl_ssl"])
-def test_the_steps_of_an_application_reach_its_requests(tmp_path, security):
-    chosen = ("--app-steps", "EndTxn:lost-response,Produce:kill-before,leader-failover")
+@pytest.mark.parametrize(
+    ("target", "security"), [*(("ordeal", one) for one in ("ssl", "sasl_plaintext", "sasl_ssl")), ("kafka", "sasl_ssl")]
+)
+def test_the_steps_of_an_application_reach_its_requests(tmp_path, target, security):
+    chosen = ("--target", target, "--app-steps", "EndTxn:lost-response,Produce:kill-before,leader-failover")
     done = ordeal(tmp_path, "run", "--app", secured_application(tmp_path), "--promise", "exactly-once", "--security", security, *chosen)
     assert done.returncode == 0 and "3 of 3 steps" in done.stdout, told(done)
 

@@ -67,7 +67,7 @@ def calm_cluster(mutations=(), settings=REQUIRED):
     with Broker(3, settings=settings | {"offsets.topic.num.partitions": 50, "ordeal.mutations": ",".join(mutations)}) as broker:
         brokers = admin.discover_brokers(admin.endpoints(broker.bootstrap))
         with contextlib.closing(Cluster(brokers, socket.create_connection, time_scale=2)) as cluster:
-            cluster.calm_since, cluster.has_short_timers = time.monotonic(), True
+            cluster.faults.calm_since, cluster.has_short_timers = time.monotonic(), True
             yield cluster
 
 

@@ -52,7 +52,8 @@ def test_a_future_shares_its_past_and_then_diverges(tmp_path):
     for future in futures:
         differing = next(theirs for ours, theirs in zip(before, trace_of(tmp_path, future), strict=False) if ours != theirs)
         moments.append(float(differing.split()[0]))
-    assert max(moments) > 2 and len(set(moments)) > 1  # the first fault comes after 2 s
+    assert sum(moment > 2 for moment in moments) > len(futures) / 2  # the first fault comes after 2 s, and new seeds would differ at once
+    assert len(set(moments)) > len(futures) / 2
 
 
 @pytest.mark.long

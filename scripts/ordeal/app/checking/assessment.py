@@ -112,7 +112,7 @@ class Assessment:
         both = self.promise == "at-least-once" and "at-most-once" in self.upheld
         unchecked = " (exactly-once was not checked)" if self._doubts_of_exactly_once() else ""
         found = "".join(f"{result.description}; " for result in self.results if result.findings and result.of in (*LOSSES, REORDERED))
-        strongest = f"the strongest guarantee that the application upheld is {self.promise}{' (and at-most-once)' * both}"
+        strongest = f"the strongest guarantee that the application upheld is {self.promise}{' (and at-most-once)' if both else ''}"
         return f"{found}{strongest}, {under}{unchecked}"
 
     def _doubts_of_exactly_once(self) -> list[str]:
@@ -157,7 +157,7 @@ class Assessment:
             session = f"; after a kill, its consumer group waits for the session timeout of {evidence.session_timeout_ms / 1000:g} s"
             notes.append(
                 f"only {self.faults_in_processing} of {len(self.faults)} faults were injected "
-                "while the application was processing records" + session * (evidence.session_timeout_ms > 15_000)
+                "while the application was processing records" + (session if evidence.session_timeout_ms > 15_000 else "")
             )
         return notes + [f"inferred: {text}" for text in evidence.proposed]
 

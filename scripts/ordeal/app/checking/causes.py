@@ -74,8 +74,10 @@ class Causes:
         if len(early := before((one.commit, one.input.time_ms) for one in self._ahead)) >= PATTERN:
             return f"the application commits offsets beyond the end of a partition (seen for {len(early):,} other inputs)"
         early = before((one.commit, one.outputs[0].time_ms) for one in self._separate if one.outputs[0].outcome != "plain")
+        if len(early) < PATTERN:
+            return ""
         how = "outside of any transaction (enable.auto.commit)" if any(one.producer < 0 for one in early) else "by an earlier transaction"
-        return f"offsets are committed {how}, before the output is written (seen for {len(early):,} other inputs)" * (len(early) >= PATTERN)
+        return f"offsets are committed {how}, before the output is written (seen for {len(early):,} other inputs)"
 
     def _of_loss_at_rebalance(self, finding: Finding) -> str:
         """Recognizes the last commit of an undisturbed owner before a rebalance. One that always commits early may lose the input later."""
@@ -203,7 +205,7 @@ class Causes:
         others = (one for one in evidence.commits if one.instance == owner.instance and one.place[:2] not in owner.stalled)
         if any(evidence.monotonic_ns(one.time_ms) > overdue_ns and one.time_ms < stall.at_ms for one in others):
             return f"{stopped}, although it went on committing other partitions"
-        for what, last_ms in (("Fetch", owner.fetch_ms), ("write or commit", owner.request_ms * bool(owner.request))):
+        for what, last_ms in (("Fetch", owner.fetch_ms), ("write or commit", owner.request_ms if owner.request else 0)):
             if 0 < last_ms < owner.heartbeat_ms - RESUMED_MS and evidence.monotonic_ns(owner.heartbeat_ms) > overdue_ns:
                 since = self.disruptions.moment(evidence.monotonic_ns(last_ms))
                 return f"{stopped}: it still sends heartbeats, but no {what} since {since}"

@@ -73,6 +73,7 @@ def missing_outputs(evidence: Evidence) -> Iterator[tuple[Input, int, bool]]:
 
 
 def lost(evidence: Evidence) -> Iterator[Finding]:
+    """A restart resumes after the commit, so an output that is missing then, and that nothing can hold back, never comes."""
     aborted = defaultdict(list)
     for output in evidence.outputs:
         for number in (output.ids or ()) if output.outcome == "aborted" else ():
@@ -103,6 +104,7 @@ def wrong_values(evidence: Evidence) -> Iterator[Finding]:
 
 
 def _too_many(evidence: Evidence, in_sink: bool) -> Iterator[Finding]:
+    """Only visible outputs count, so an aborted attempt is no duplicate. An input without a known maximum is not checked."""
     for one in evidence.visible_inputs:
         for to, (_, most) in enumerate(one.expected):
             if most and evidence.count(one, to) > most and (evidence.destinations[to] == SINK) == in_sink:
@@ -153,6 +155,7 @@ def aborted_and_passed(evidence: Evidence) -> list[Input]:
 
 
 def of_aborted(evidence: Evidence) -> Iterator[Finding]:
+    """A read_committed consumer never gets an aborted input, so any visible output of one proves a dirty read."""
     for one in evidence.inputs:
         for to in range(len(evidence.destinations)) if one.state == "aborted" else ():
             if outputs := evidence.visible_outputs.get((to, one.id)):

@@ -40,7 +40,7 @@ class Result:
     @property
     def description(self) -> str:
         stages = sorted({finding.stage for finding in self.findings} - {""})
-        return f"{count(self.inputs, self.of.unit)} {self.of.violation}" + f" by {' and '.join(stages)}" * bool(stages)
+        return f"{count(self.inputs, self.of.unit)} {self.of.violation}" + (f" by {' and '.join(stages)}" if stages else "")
 
 
 class Episode(NamedTuple):

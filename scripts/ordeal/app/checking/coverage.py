@@ -43,7 +43,7 @@ def no_order(evidence: Evidence) -> str:
 def notes_on_order(evidence: Evidence) -> list[str]:
     """The order of some key must have been checked."""
     spread = checks.spread_keys(evidence)
-    return [f"the order of {count(spread, 'key')} was not checked, because their outputs are spread over partitions"] * bool(spread)
+    return [f"the order of {count(spread, 'key')} was not checked, because their outputs are spread over partitions"] if spread else []
 
 
 def no_offsets(evidence: Evidence) -> str:
@@ -84,12 +84,12 @@ def note_on_values(evidence: Evidence) -> str:
     others = [field.field for field in evidence.values if field.field not in compared]
     if not compared:
         return f"the values of the outputs were not compared: {no_values(evidence)}"
-    return f"the values of {_listed(compared)} were compared with the warm-up" + f", but not those of {_listed(others)}" * bool(others)
+    return f"the values of {_listed(compared)} were compared with the warm-up" + (f", but not those of {_listed(others)}" if others else "")
 
 
 def _listed(names: list[str]) -> str:
     names = list(dict.fromkeys("the whole output" if name == WHOLE_VALUE else name for name in names))
-    return ", ".join(names[:NAMES_MAX]) + f" and {len(names) - NAMES_MAX} more" * (len(names) > NAMES_MAX)
+    return ", ".join(names[:NAMES_MAX]) + (f" and {len(names) - NAMES_MAX} more" if len(names) > NAMES_MAX else "")
 
 
 def no_plain_commits(evidence: Evidence) -> str:
@@ -150,8 +150,8 @@ def doubts_of_aborted(evidence: Evidence) -> list[str]:
 def copied_markers(evidence: Evidence) -> list[str]:
     """The marker of an aborted input is a dirty read like the input itself, which only exactly-once forbids."""
     text = f"its client delivers transaction markers as records, and {evidence.copied_markers:,} were copied to the outputs"
-    hint = " (if its inputs never have transactions, add --app-set aborted=false)" * evidence.aborted
-    return [text + hint] * bool(evidence.copied_markers)
+    hint = " (if its inputs never have transactions, add --app-set aborted=false)" if evidence.aborted else ""
+    return [text + hint] if evidence.copied_markers else []
 
 
 def doubts_of_order(evidence: Evidence, by_writer: bool) -> list[str]:

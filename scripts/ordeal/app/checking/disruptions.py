@@ -107,7 +107,7 @@ def summary(faults: list[Disruption]) -> str:
     """Returns a phrase that counts the faults by kind."""
     nouns = Counter(_noun(fault.kind) for fault in faults if fault.instances)
     parts = [count(many, noun) for noun, many in nouns.most_common()]
-    own = [f"{', '.join(parts[:-1])}{' and ' * (len(parts) > 1)}{parts[-1]} of the application"] if parts else []
+    own = [f"{', '.join(parts[:-1])}{' and ' if len(parts) > 1 else ''}{parts[-1]} of the application"] if parts else []
     others = Counter("its services" if fault.of_service else "the cluster" for fault in faults if not fault.instances)
     return ", and ".join(own + [f"{count(many, 'fault')} of {whose}" for whose, many in sorted(others.items())]) or "no fault"
 
@@ -117,7 +117,7 @@ def _noun(kind: str) -> str:
 
 
 def _listed(noun: str, names: list[str]) -> str:
-    return f"{noun}{'s' * (len(names) > 1)} {' and '.join(sorted(names))}" if names else ""
+    return f"{noun}{'s' if len(names) > 1 else ''} {' and '.join(sorted(names))}" if names else ""
 
 
 def _of_exit(event: Row) -> Disruption:

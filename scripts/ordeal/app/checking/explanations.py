@@ -58,7 +58,7 @@ class Explainer:
 
     def _by_position(self, finding: Finding) -> list[str]:
         is_rough = finding.destination in self.evidence.by_content
-        return ["The outputs name no input, so this input was derived from the order of the baseline's outputs."] * is_rough
+        return ["The outputs name no input, so this input was derived from the order of the baseline's outputs."] if is_rough else []
 
     def lost(self, finding: Finding) -> Explanation:
         evidence = self.evidence
@@ -181,11 +181,14 @@ class Explainer:
         for one in (one for one in stall.activities if instance in (0, one.instance)):
             last = f"The last request of instance {one.instance}, apart from fetches, heartbeats and lookups, was {one.request}"
             stalled = ", ".join(f"{topic}/{number}" for topic, number in one.stalled)
-            lines += [f"Instance {one.instance} owns {stalled}, where inputs are waiting."] * bool(stalled)
-            lines += [f"{last} at {self._at(one.request_ms)}."] * bool(one.request)
+            if stalled:
+                lines.append(f"Instance {one.instance} owns {stalled}, where inputs are waiting.")
+            if one.request:
+                lines.append(f"{last} at {self._at(one.request_ms)}.")
             if error := " | ".join(filter(None, map(str.strip, one.first_error))):
                 lines.append(f"The first error that instance {one.instance} logged after {self._at(one.error_after_ms)} is: {error}")
-            lines += [f"The log of instance {one.instance} ends with: {' | '.join(one.log)}"] * bool(one.log)
+            if one.log:
+                lines.append(f"The log of instance {one.instance} ends with: {' | '.join(one.log)}")
         return lines
 
     @cached_property

@@ -64,7 +64,8 @@ class StepResults:
         exits = sum(in_ns(run.from_ms) <= one.from_ns < in_ns(run.to_ms) for run in runs for one in self._disruptions.exits)
         outcomes = [] if reached else [f"not reached: {runs[0].missed}"]
         outcomes += [f"{count(len(subjects), of.unit)} {of.violation}" for of, subjects in found.items()]
-        outcomes += [f"exited {count(exits, 'time')} and was restarted"] * bool(exits)
+        if exits:
+            outcomes.append(f"exited {count(exits, 'time')} and was restarted")
         return {
             "name": runs[0].name,
             "description": runs[0].description,

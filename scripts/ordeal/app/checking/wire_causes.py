@@ -20,8 +20,8 @@ def _of_writes(faults: list[Disruption], instance: int) -> list[Disruption]:
 def _if_hit(evidence: Evidence, fault: Disruption, one: Input, cause: str) -> str:
     """If the requests could not be decoded, the input must have been written about when the fault began, or during it."""
     if fault.fault in evidence.hit_inputs:
-        return cause * (one.id in evidence.hit_inputs[fault.fault])
-    return Suspected(cause * (evidence.monotonic_ns(one.time_ms + IN_FLIGHT_MS) >= fault.from_ns))
+        return cause if one.id in evidence.hit_inputs[fault.fault] else ""
+    return Suspected(cause if evidence.monotonic_ns(one.time_ms + IN_FLIGHT_MS) >= fault.from_ns else "")
 
 
 def of_loss(evidence: Evidence, faults: list[Disruption], lost: Input, commit: Committed | None) -> str:
@@ -56,7 +56,7 @@ def _of_only_fault(fault: Disruption) -> str:
     """No other fault lies between a lost input and its commit by the same instance."""
     if fault.kind == "net.partition":
         return "the application committed the offset of an output that a network partition had blocked (check for timeouts and full queues)"
-    api = fault.message.partition(" ")[0] * fault.outcome.startswith(FAILED)
+    api = fault.message.partition(" ")[0] if fault.outcome.startswith(FAILED) else ""
     if api == "OffsetFetch":
         return f"{api} {fault.outcome}, and the consumer then started after this input instead of at the committed offset"
     if fault.outcome == f"{FAILED}OFFSET_OUT_OF_RANGE":
@@ -79,8 +79,7 @@ def of_skip(evidence: Evidence, faults: list[Disruption], commit: Committed, abo
     return (
         f"instance {commit.instance} was killed before its output was {'committed' if aborted else 'written'}, and after its restart it "
         "committed the input without an output, so something that outlives a crash has marked the input as done"
-        + f" (it has state: {evidence.sign_of_state})"
-        * bool(evidence.sign_of_state)
+        + (f" (it has state: {evidence.sign_of_state})" if evidence.sign_of_state else "")
     )
 
 

@@ -47,9 +47,8 @@ def shown(value: object) -> str:
 
 def fields_in(record: Record) -> list[str]:
     columns = _columns(record)
-    return (
-        list(matching.paths_in(matching.json_of(record))) or [*map(str, range(1, len(columns) + 1))] * (len(columns) > 1) or [WHOLE_VALUE]
-    )
+    numbers = [str(number) for number in range(1, len(columns) + 1)] if len(columns) > 1 else [WHOLE_VALUE]
+    return list(matching.paths_in(matching.json_of(record))) or numbers
 
 
 def values_in(record: Record) -> dict[str, object]:

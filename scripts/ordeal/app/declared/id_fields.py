@@ -95,7 +95,8 @@ def _forms(text: str) -> list[str]:
     if not text.startswith('"') or text.endswith(':int}"'):
         return [WIDE, NARROW]
     before = value[:-12] if UUID.fullmatch(value := unquoted(text)) else value.rstrip("0123456789")
-    return [json.dumps(before + "{id:text}", ensure_ascii=text.isascii()), *[NARROW] * (not before)]
+    as_text = json.dumps(before + "{id:text}", ensure_ascii=text.isascii())
+    return [as_text] if before else [as_text, NARROW]
 
 
 def _fitted(sample: Sample, schema: Schema | None, place: str) -> Sample:

@@ -104,6 +104,7 @@ APIS = {
     "Heartbeat": Api(ERRORS, "NOT_COORDINATOR", _GROUP),
     "ConsumerGroupHeartbeat": Api(ERRORS, "NOT_COORDINATOR", _GROUP),
     "ShareGroupHeartbeat": Api(ERRORS, "NOT_COORDINATOR", _GROUP),
+    "StreamsGroupHeartbeat": Api(ERRORS, "NOT_COORDINATOR", _GROUP),
     "SyncGroup": Api(OF_WRITES, "REBALANCE_IN_PROGRESS", _GROUP, "rebalance"),
     "JoinGroup": Api(OF_WRITES, "COORDINATOR_NOT_AVAILABLE", _GROUP, "rebalance"),
     "InitProducerId": Api(TRANSIENT, LOADING, trigger="restart"),
@@ -154,7 +155,7 @@ class Step(NamedTuple):
     @property
     def description(self) -> str:
         text = (OF_REQUESTS | OF_INSTANCES | OF_BROKERS | OF_SERVICES | OPTIONAL)[self.failure]
-        request = self.api + f" to {self.subject}" * bool(self.subject)
+        request = self.api + (f" to {self.subject}" if self.subject else "")
         return text.format(request=request, permanent=self.error, retriable=self.error, service=f"the service {self.subject}")
 
 

@@ -38,14 +38,14 @@ class Values:
 
     def remarks(self, topic: str) -> list[str]:
         """Returns what has been inferred from the files."""
-        found = [f"inputs in {topic} have their id in the field {self._id_field}"] * bool(self._id_field)
+        found = [f"inputs in {topic} have their id in the field {self._id_field}"] if self._id_field else []
         if self.has_narrow_ids:
             found.append(f"ids in {topic} have ten digits, to fit 32 bits; reports name the twelve-digit id of the header ordeal-id")
         if any(one.has_key or one.headers for one in self._samples):
             keys = {one.key for one in self._samples}
             are_few = len(keys) < FEW_KEYS and all(one.key and not samples.PLACEHOLDER.search(one.key) for one in self._samples)
             advice = f"; it has only {count(len(keys), 'key')}, so write {{key}} in them to reach every partition"
-            found.append(f"inputs in {topic} have the keys and headers of the sample{advice * are_few}")
+            found.append(f"inputs in {topic} have the keys and headers of the sample{advice if are_few else ''}")
         return found
 
     def use_registry(self, client: registry.Registry, topic: str, may_register: bool) -> None:

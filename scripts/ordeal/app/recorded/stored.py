@@ -37,7 +37,7 @@ def write(evidence: Evidence, run: Path) -> None:
         for name in evidence.__dataclass_fields__:
             if isinstance(value := getattr(evidence, name), list):
                 out.write(f',"{name}":[\n')
-                out.writelines(f"{',' * bool(at)}{encode(item)}\n" for at, item in enumerate(value))
+                out.writelines(f"{',' if at else ''}{encode(item)}\n" for at, item in enumerate(value))
                 out.write("]\n")
             else:
                 out.write(f',"{name}":{encode(value)}\n')

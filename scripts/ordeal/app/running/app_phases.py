@@ -436,5 +436,5 @@ class AppPhases:
 
     def _with_log(self, message: str, instance: int) -> OrdealError:
         log, quoted = self.instances.log(instance), self.instances.output(instance).quoted()
-        of_format = f"; {startup.format_hint(quoted)}" * bool(startup.REJECTION.search(quoted))
+        of_format = f"; {startup.format_hint(quoted)}" if startup.REJECTION.search(quoted) else ""
         return OrdealError(message, f"see its output in {paths.shown(log)}{of_format}", USAGE, quoted)

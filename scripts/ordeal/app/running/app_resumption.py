@@ -4,12 +4,17 @@ Frameworks such as Flink commit offsets only for monitoring, outside of their tr
 In the logs, they look like an application that has forgotten sendOffsetsToTransaction.
 """
 
+import contextlib
+
 from ordeal.app.declared.declaration import App
 from ordeal.app.logs import Logs, Partition
 from ordeal.app.running.app_processes import READ_S, AppProcesses
 from ordeal.credentials import Credentials, secured
 from ordeal.errors import OrdealError
 from ordeal.kafka import admin
+from ordeal.kafka.client import Client
+from ordeal.kafka.error_codes import first_error, name_of
+from ordeal.kafka.routing import Coordinator, Router
 from ordeal.tail import Tail
 
 REWIND = 200  # inputs per partition
@@ -29,7 +34,7 @@ def settle(processes: AppProcesses, final: Logs, credentials: Credentials | None
     ends = _latest_offsets(final, app.group)
     rewound = {of: max(0, end - REWIND) for of, end in ends.items()}
     try:
-        _commit(app.group, rewound, admin.endpoints(processes.instances.bootstrap)[0], dial)
+        _commit(app.group, rewound, processes.instances.bootstrap, dial)
         logs = _restart(processes, final, rewound)
     except OrdealError as error:
         return [f"the application resumes from its offsets, which could not be tested: {error.message} (--app-resume)"]
@@ -74,14 +79,13 @@ def _latest_offsets(logs: Logs, group: str) -> dict[Partition, int]:
     return {commit.of: commit.offset for commit in logs.commits if commit.group == group}
 
 
-def _commit(group: str, offsets: dict[Partition, int], broker: admin.Endpoint, dial: admin.Dial) -> None:
-    found = admin.call(broker, "FindCoordinator", 1, {"Key": group, "KeyType": 0}, dial=dial)
-    if found["ErrorCode"]:
-        raise OrdealError(f"FindCoordinator failed with error {found['ErrorCode']}")
+def _commit(group: str, offsets: dict[Partition, int], bootstrap: str, dial: admin.Dial) -> None:
     topics: dict[str, list[dict[str, int]]] = {}
     for (topic, partition), offset in offsets.items():
         topics.setdefault(topic, []).append({"PartitionIndex": partition, "CommittedOffset": offset})
     request = {"GroupId": group, "Topics": [{"Name": name, "Partitions": partitions} for name, partitions in topics.items()]}
-    response = admin.call((found["Host"], found["Port"]), "OffsetCommit", 5, request, dial=dial)
-    if code := max(partition["ErrorCode"] for topic in response["Topics"] for partition in topic["Partitions"]):
-        raise OrdealError(f"OffsetCommit failed with error {code}")
+    with contextlib.closing(Client(admin.discover_brokers(admin.endpoints(bootstrap), dial), dial)) as client:
+        client.negotiate()
+        response = Router(client).request(Coordinator(group), "OffsetCommit", request, 5, retry_s=READ_S)
+    if code := first_error(response):
+        raise OrdealError(f"OffsetCommit failed with {name_of(code)}")

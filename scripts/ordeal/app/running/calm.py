@@ -105,5 +105,5 @@ class CalmPeriod:
             time.monotonic() - self._began,
             self._is_complete,
             has_failed and self._was_diverting,
-            self._relapses() * has_failed,
+            self._relapses() if has_failed else [],
         )

@@ -66,7 +66,8 @@ class Drain:
     def conclude(self, evidence: Evidence, unhealthy: str) -> None:
         """Records the result in the evidence. `unhealthy` is the reason why the cluster is not healthy, or an empty string."""
         evidence.recovery_s, evidence.waited_s = self.progress_at - self.began, self.polled_at - self.progress_at
-        evidence.waited_s += self._stalled_s * self._has_stalled_before
+        if self._has_stalled_before:
+            evidence.waited_s += self._stalled_s
         evidence.held_up = self.blocking_topics
         if self._too_long and evidence.waited_s < self.app.patience_s:
             evidence.cluster_doubts.append(

@@ -27,7 +27,8 @@ class Rule(NamedTuple):
     def description(self, topic: str) -> str:
         known = Counter(each for each in self.counts if isinstance(each, int))
         shares = [f"{many / len(self.counts):.1%} have {each}" for each, many in sorted(known.items())]
-        shares += ["and the rest was not seen"] * (known.total() < len(self.counts))
+        if known.total() < len(self.counts):
+            shares.append("and the rest was not seen")
         return f"an input's {self.basis} decides how many outputs it has in {topic} (without faults, {', '.join(shares)})"
 
 

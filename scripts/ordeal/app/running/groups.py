@@ -9,16 +9,16 @@ from ordeal.app.logs import OFFSETS
 from ordeal.credentials import secured
 from ordeal.kafka import schema, transactions
 from ordeal.kafka.admin import Dial
+from ordeal.kafka.client import Client, Partition, RequestError
 from ordeal.kafka.codec import Values
 from ordeal.kafka.error_codes import Error, first_error, name_of
-from ordeal.situations.cluster import Cluster, Partition
+from ordeal.kafka.routing import GROUP_KEY, TRANSACTION_KEY, Coordinator, Destination, Router
 from ordeal.situations.outcomes import NotReached
 from ordeal.targets.base import Target
 
 CLASSIC, ONGOING = "", "Ongoing"
 PROTOCOLS = ("Consumer", "Share", "Streams", CLASSIC)  # the prefixes of their APIs
 UNFINISHED = (ONGOING, "PrepareEpochFence", "PrepareAbort")
-GROUP_KEY, TRANSACTION_KEY = 0, 1  # of FindCoordinator
 BROKER_RESOURCE, GROUP_RESOURCE = 4, 32  # of DescribeConfigs
 DEFAULT_SESSION_MS = 45_000
 EFFECT_S, POLL_S = 3, 0.01
@@ -49,21 +49,24 @@ class Transaction(NamedTuple):
 class Groups:
     def __init__(self, target: Target, dial: Dial, instances_by_host: Mapping[str, int], names: Iterable[str]):
         brokers = {node: target.endpoint(node) for node in target.nodes()}
-        self.cluster = Cluster(brokers, secured(dial, target.credentials), time_scale=1)
+        self.cluster = Client(brokers, secured(dial, target.credentials))
+        self.cluster.negotiate()
+        self._router = Router(self.cluster)
         self.names, self._instances = sorted(names), instances_by_host
 
-    def _call(self, node: int, api: str, request: Values) -> Values:
-        try:
-            return self.cluster.call(node, api, request)
-        except NotReached:
-            return {"ErrorCode": Error.REQUEST_TIMED_OUT}
+    def _call(self, to: Destination, api: str, request: Values) -> Values:
+        """It does not retry, because the steps act at chosen moments."""
+        return self._router.request(to, api, request)
 
     def topic_names(self) -> dict[str, str]:
         topics = self._call(self.cluster.any_node(), "Metadata", {"Topics": None}).get("Topics", ())
         return {topic["TopicId"]: topic["Name"] for topic in topics if "TopicId" in topic}
 
-    def coordinator(self, name: str, kind: int = GROUP_KEY) -> int:
-        return int(self._call(self.cluster.any_node(), "FindCoordinator", {"Key": name, "KeyType": kind}).get("NodeId", -1))
+    def coordinator(self, name: str, key_type: int = GROUP_KEY) -> int:
+        try:
+            return self._router.node_of(Coordinator(name, key_type), refresh=True)
+        except RequestError:
+            return -1
 
     def describe(self, name: str) -> Group | None:
         """Returns None if its coordinator is not available."""
@@ -128,6 +131,6 @@ class Groups:
     def delete_records(self, of: tuple[str, int], before: int) -> None:
         """Raises NotReached if that fails."""
         topics = [{"Name": of[0], "Partitions": [{"PartitionIndex": of[1], "Offset": before}]}]
-        response = self._call(self.cluster.roles(Partition(*of)).leader, "DeleteRecords", {"Topics": topics, "TimeoutMs": 1000 * EFFECT_S})
+        response = self._call(Partition(*of), "DeleteRecords", {"Topics": topics, "TimeoutMs": 1000 * EFFECT_S})
         if code := first_error(response):
             raise NotReached(f"DeleteRecords failed with {name_of(code)}")

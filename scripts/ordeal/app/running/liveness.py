@@ -61,7 +61,7 @@ class Liveness:
         self._next_poll = time.monotonic() + PERIOD_S
 
     def notes(self) -> list[str]:
-        return [f"the liveness probe restarted an instance {count(self.restarts, 'time')}"] * bool(self.restarts)
+        return [f"the liveness probe restarted an instance {count(self.restarts, 'time')}"] if self.restarts else []
 
     def _failure(self, instance: int) -> str:
         kind, argument = parse_probe(self._app.liveness)

@@ -45,7 +45,7 @@ class OutputLog:
         """Returns the complete lines after the mark, and moves the mark past them."""
         with self._lock:
             lines, end, rest = self._read(self._mark, max(0, self._size() - self._mark)).rpartition(b"\n")
-            taken = lines + end + rest * (len(rest) > MIB)
+            taken = lines + end + (rest if len(rest) > MIB else b"")
             self._mark += len(taken)
             return taken
 
@@ -145,4 +145,4 @@ class OutputLogs:
 
         truncated = [f"{log.removed / MIB:,.0f} MiB from {name(path)}" for path, log in self._logs.items() if log.removed]
         note = f"logs beyond {LIMIT // MIB} MiB retain only their start, an error and their end; Ordeal removed {', '.join(truncated)}"
-        return [note] * bool(truncated) + [f"{name(path)} could not be truncated: {why}" for path, why in self._failures.items()]
+        return ([note] if truncated else []) + [f"{name(path)} could not be truncated: {why}" for path, why in self._failures.items()]

@@ -16,7 +16,7 @@ from ordeal.app.running.timers import Expiry, Timers
 from ordeal.app.running.topic_feed import TopicFeed
 from ordeal.app.running.wire import Wire
 from ordeal.jvm import hosts as jvm_hosts
-from ordeal.situations.cluster import Partition
+from ordeal.kafka.client import Partition
 from ordeal.situations.outcomes import NotReached
 from ordeal.testbed.app_hosts import host_of
 
@@ -220,7 +220,7 @@ class StepFaults:
             self._stop(of_process, "proc.restart", timeout=f"{GRACE_S}s")
             self._check_no_exit(exits)
             was_killed = time.monotonic() - began >= GRACE_S
-        for _ in range(SIGTERM_ATTEMPTS * was_killed):
+        for _ in range(SIGTERM_ATTEMPTS if was_killed else 0):
             self._await_work()
             if time.monotonic() < self.deadline and self._terminate_between_writes(dropping):
                 return
@@ -288,7 +288,7 @@ class StepFaults:
     def _let_run_ahead(self, until_commit: bool) -> None:
         """An application that does not wait for the outcome gets the time to commit."""
         before = self._work([self._instance], steps.COMMITS)
-        self.wait(self._until_commit_s * until_commit, lambda: self._work([self._instance], steps.COMMITS) > before)
+        self.wait(self._until_commit_s if until_commit else 0, lambda: self._work([self._instance], steps.COMMITS) > before)
         self.wait(RUN_AHEAD_S)
 
     @property
@@ -375,7 +375,7 @@ class StepFaults:
         if len(cluster.nodes) < 3 or len(cluster.roles(at).isr) < 2 or (node := holder()) < 0:
             raise NotReached("no other broker can take over")
         obstacle = ""
-        with cluster.failing(node), contextlib.ExitStack() as faults:
+        with cluster.avoiding(node), contextlib.ExitStack() as faults:
             if is_of_leader:
                 # The isolation also stops inputs and commits, so only a backlog gives the leader writes to lose.
                 with self._at_commit("OffsetCommit", "hold") if self._wire.acks == [1] else contextlib.nullcontext("") as obstacle:

@@ -165,7 +165,7 @@ class Wire(Injector):
         if not (rule := next((rule for rule, handle in handles.items() if handle.fired), None)):
             others = sorted({text for handle in handles.values() for text in handle.unmatched})
             raise Missed("no matching request was seen" + "".join(f", only {text}" for text in others[:1]))
-        return f"{rule.api}{' reply' * rule.applied} {ACTIONS.get(rule.action) or f'failed with {rule.error}'}"
+        return f"{rule.api}{' reply' if rule.applied else ''} {ACTIONS.get(rule.action) or f'failed with {rule.error}'}"
 
     def heal(self, fault: Fault) -> str:
         for handle in self.armed[fault.id].values():

@@ -73,7 +73,7 @@ class Converter:
             try:
                 return name, self.convert(inner, branches[name], path)
             except Mismatch as error:
-                errors += [error] * (name != "null")
+                errors += [] if name == "null" else [error]
         raise max(errors, key=lambda error: error.depth, default=Mismatch(path, "must be null"))
 
     def _unknown_fields(self, value: Any, name: str) -> int:

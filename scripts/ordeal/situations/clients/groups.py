@@ -5,9 +5,11 @@ from collections.abc import Collection, Mapping
 
 from ordeal.kafka import codec, primitives
 from ordeal.kafka.error_codes import Error
+from ordeal.kafka.routing import Coordinator
 from ordeal.situations.cluster import only
-from ordeal.situations.episode import Coordinator, Episode, Reply
+from ordeal.situations.episode import Episode
 from ordeal.situations.outcomes import NotReached, Refused, Unsupported, Violation, require
+from ordeal.situations.replies import Reply
 
 PARTITIONS = frozenset(range(4))
 TESTED, SPARE = 0, 1  # the partition whose offset is checked, and one whose commits show that a coordinator is current
@@ -32,7 +34,7 @@ class Group:
     def __init__(self, episode: Episode):
         self.episode = episode
         self.topic = episode.topic(len(PARTITIONS))[0].topic
-        self.coordinator = Coordinator(episode.name, 0)
+        self.coordinator = Coordinator(episode.name)
 
     def call(self, api: str, what: str, fields: Mapping[str, object], version: int | None = None, attempts: int = 0) -> Reply:
         return self.episode.call(self.coordinator, api, {"GroupId": self.coordinator.key, **fields}, what, version, attempts)
@@ -49,7 +51,9 @@ class Group:
 
     def fetch(self, stable: bool, partition: int = TESTED, attempts: int = 0) -> Reply:
         fields = {"Topics": [{"Name": self.topic, "PartitionIndexes": [partition]}], "RequireStable": stable}
-        return self.call("OffsetFetch", f"fetch the {'stable ' * stable}offset of partition {partition}", fields, attempts=attempts)
+        return self.call(
+            "OffsetFetch", f"fetch the {'stable ' if stable else ''}offset of partition {partition}", fields, attempts=attempts
+        )
 
     def committed(self, member: Member | None = None, stable: bool = True) -> int:
         """Returns the offset from a coordinator that has just accepted a commit, so that it cannot be stale."""

@@ -10,11 +10,13 @@ from typing import Any, NamedTuple
 
 from ordeal.defects.finding import Circumstance
 from ordeal.kafka import batches, codec, versions
+from ordeal.kafka.client import Partition
 from ordeal.kafka.error_codes import Error
 from ordeal.situations import choices
-from ordeal.situations.cluster import Partition, only
-from ordeal.situations.episode import Episode, Reply
+from ordeal.situations.cluster import only
+from ordeal.situations.episode import Episode
 from ordeal.situations.outcomes import NotReached, Overdue, Violation, require
+from ordeal.situations.replies import Reply
 
 Batch = dict[str, Any]  # as ordeal.kafka.batches describes it
 ABORT_MARKER, COMMIT_MARKER = "hex:00000000", "hex:00000001"
@@ -251,12 +253,12 @@ class Log:
 
     def await_outage(self) -> None:
         """Keeps writing until all brokers fail together, so that the log has files that the kernel has not yet written back."""
-        cluster, outages = self._episode.cluster, self._episode.cluster.outages
+        cluster, outages = self._episode.cluster, self._episode.cluster.faults.outages
 
         def has_failed() -> bool:
             self.fill()
-            cluster.faults_over.wait(cluster.time_scale)
-            return cluster.outages > outages
+            cluster.faults.over.wait(cluster.time_scale)
+            return cluster.faults.outages > outages
 
         self._episode.during_faults(has_failed, "all brokers failed")
 

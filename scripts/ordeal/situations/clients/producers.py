@@ -5,13 +5,15 @@ from collections import Counter
 from collections.abc import Mapping
 from typing import Self
 
+from ordeal.kafka.client import Partition
 from ordeal.kafka.error_codes import Error
+from ordeal.kafka.routing import TRANSACTION_KEY, Coordinator
 from ordeal.situations import choices
 from ordeal.situations.clients.groups import Group, Member
 from ordeal.situations.clients.logs import Batch, Log, batch_of
-from ordeal.situations.cluster import Partition
-from ordeal.situations.episode import Coordinator, Episode, Reply
+from ordeal.situations.episode import Episode
 from ordeal.situations.outcomes import require
+from ordeal.situations.replies import Reply
 
 SEQUENCES = 2**31
 VERSION_2 = {"Produce": 12, "EndTxn": 5, "TxnOffsetCommit": 5}  # the requests of KIP-890
@@ -26,9 +28,9 @@ class Producer:
         ).ok()
         self.id, self.epoch = response["ProducerId"], response["ProducerEpoch"]
         owner = coordinator or object()
-        is_unique = episode.cluster.producer_ids.setdefault(self.id, owner) == owner
+        is_unique = episode.cluster.activity.producer_ids.setdefault(self.id, owner) == owner
         if not is_unique and episode.cluster.is_foreign:  # otherwise one restart would end every later episode
-            episode.cluster.producer_ids.clear()
+            episode.cluster.activity.producer_ids.clear()
         require(is_unique, "reissued-producer-id", f"InitProducerId has returned the producer id {self.id} to two producers")
         if not coordinator:
             self.epoch += int(choices.value_of(episode.shape, choices.PRODUCER_EPOCH))
@@ -66,7 +68,7 @@ class Producer:
 class Transactional(Producer):
     def __init__(self, episode: Episode, name: str = "a", timeout_ms: int = 0):
         episode.cluster.need("EndTxn")
-        self.coordinator = Coordinator(f"{episode.name}.{name}", 1)
+        self.coordinator = Coordinator(f"{episode.name}.{name}", TRANSACTION_KEY)
         self._timeout_ms = timeout_ms or 120_000 * episode.cluster.time_scale
         super().__init__(episode, self.coordinator, self._timeout_ms)
         self._versions = VERSION_2 if episode.transaction_version == 2 else {}
@@ -118,7 +120,7 @@ class Transactional(Producer):
         reply = self._call("EndTxn", "commit" if commit else "abort", {"Committed": commit})
         if not reply.error:
             self._added = frozenset()
-            self._episode.cluster.transactions += not self._attempts
+            self._episode.cluster.activity.transactions += not self._attempts
             if self._versions and (reply.body["ProducerId"], reply.body["ProducerEpoch"]) != (self.id, self.epoch):
                 self.id, self.epoch, self.sequences = reply.body["ProducerId"], reply.body["ProducerEpoch"], Counter()
         return reply

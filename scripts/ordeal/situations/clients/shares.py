@@ -5,10 +5,12 @@ from collections import Counter
 
 from ordeal.kafka import codec, primitives
 from ordeal.kafka.error_codes import Error, first_error
+from ordeal.kafka.routing import Coordinator
 from ordeal.situations.clients.logs import batch_of, logs, offset_of
 from ordeal.situations.cluster import only
-from ordeal.situations.episode import Coordinator, Episode, Reply
+from ordeal.situations.episode import Episode
 from ordeal.situations.outcomes import NotReached, Overdue, Unsupported, Violation, require
+from ordeal.situations.replies import Reply
 
 ACCEPT, RELEASE, REJECT = 1, 2, 3
 VERBS = {ACCEPT: "accepts", RELEASE: "releases", REJECT: "rejects"}
@@ -25,7 +27,7 @@ class ShareGroup:
             raise Unsupported("share groups are not enabled")
         episode.configure_group({"share.auto.offset.reset": "earliest", "share.record.lock.duration.ms": 1000 * LOCK_S}).ok()
         (self.log,) = logs(episode, settings={})  # a broker that knows the new topic also knows the settings
-        self.episode, self.coordinator = episode, Coordinator(episode.name, 0)
+        self.episode, self.coordinator = episode, Coordinator(episode.name)
         self.unsettled = {self.log.start}  # no consumer has tried to accept or reject these
         self.settled: dict[int, int] = {}  # the broker that confirmed it, by offset
         self.deliveries: Counter[int] = Counter()  # the highest delivery count of each record
@@ -55,7 +57,7 @@ class ShareGroup:
     def _call_as_leader(self, node: int, api: str, fields: codec.Values) -> codec.Values:
         cluster, at = self.episode.cluster, self.log.at
         topics = [{"TopicId": cluster.topic_ids[at.topic], "Partitions": [{"Partition": at.number, **fields}]}]
-        return cluster.call(node, api, {"GroupId": self.coordinator.key, "Topics": topics}, version=0, as_broker=True)
+        return cluster.call(node, api, {"GroupId": self.coordinator.key, "Topics": topics}, version=0, port=cluster.replication_port)
 
     def drain(self) -> None:
         """Requires that a new consumer gets every record that has deliveries left.

@@ -8,6 +8,9 @@ from ordeal.situations.episodes.table_rules import LOST, Scan, Write
 from ordeal.situations.episodes.tables import Table
 from ordeal.situations.outcomes import NotReached, reached_if, require
 
+REBUILD_SHARE = 0.3  # of the deletions; an empty replica must start at the new log start offset
+ROLL_S = 0.12  # longer than segment.ms
+
 
 def _expect_marker(log: Log, write: Write) -> None:
     """The log has one committed transaction. Without its marker, a replica that rebuilds its state would take it for open."""
@@ -21,7 +24,7 @@ def deleted_prefix(episode: Episode) -> None:
     keys = keys_of(*(producer.write(log) for _ in range(3)))
     remaining = episode.random.choice((0, episode.random.randrange(len(keys))))
     log.delete_records(log.end - remaining)
-    if episode.cluster.reassigns and len(episode.cluster.nodes) > 2 and episode.random.random() < 0.3:
+    if episode.cluster.reassigns and len(episode.cluster.nodes) > 2 and episode.random.random() < REBUILD_SHARE:
         episode.replace_leader(log.at)
     else:
         episode.failover(log.at)
@@ -77,7 +80,7 @@ def uncommitted_overwrite(episode: Episode) -> None:
     (log,), was_ahead = logs(episode, settings=COMPACTED), False
     for _ in range(30):
         written = offset_of(log.produce(batch_of({"key": ""}), acks=1))
-        if episode.cluster.faults_over.wait(0.12 * episode.cluster.time_scale):  # longer than segment.ms
+        if episode.cluster.faults.over.wait(ROLL_S * episode.cluster.time_scale):
             break
         end = log.list_offset(LATEST)
         was_ahead |= end < written

@@ -10,6 +10,8 @@ from ordeal.situations.clients.producers import Transactional
 from ordeal.situations.episode import Episode
 from ordeal.situations.outcomes import NotReached, Overdue, Unsupported, Violation, require
 
+EVICTED_SHARE = 0.5  # of the stale members; the others have only missed a rebalance
+
 
 def _is_fenced(group: Group, stale: Member, partition: int = TESTED) -> None:
     text = f"group {group.coordinator.key} accepted a commit from the fenced member {stale.name} of epoch {stale.epoch}"
@@ -68,7 +70,7 @@ def evicted_member(episode: Episode) -> None:
 def fenced_member_in_transaction(episode: Episode) -> None:
     """A member of an earlier generation adds offsets to a transaction."""
     episode.cluster.need("TxnOffsetCommit", 3)
-    stale, current = _stale_member(episode, group := Group(episode), evicted=episode.random.random() < 0.5)
+    stale, current = _stale_member(episode, group := Group(episode), evicted=episode.random.random() < EVICTED_SHARE)
     reply = Transactional(episode).stage(group, 3, stale)
     Transactional(episode)
     require(reply.rejected(), "fenced-commit", f"group {episode.name} staged an offset for a member of an earlier generation")

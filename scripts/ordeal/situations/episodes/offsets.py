@@ -9,6 +9,7 @@ from ordeal.situations.outcomes import NotReached, reached_if, require
 
 REGRESSION = "committed-offset-regression"
 EXPIRY_CHECK_S = 1.2  # the plan's offsets.retention.check.interval.ms, twice and more
+HEAD_START_S = 0.01  # of a commit, so that the fetch arrives while it is being replicated
 
 
 def _with_stable_offsets(episode: Episode) -> tuple[Group, Transactional]:
@@ -35,7 +36,7 @@ def commit_in_flight(episode: Episode) -> None:
     was_in_flight = False
     for offset in range(2, 6):
         commit = episode.in_background(functools.partial(group.commit, offset, attempts=1))
-        episode.sleep(0.01)
+        episode.sleep(HEAD_START_S)
         known = max(known, committed_offset(group.fetch(stable=False)))
         was_in_flight |= not commit.done()
         episode.failover(group.coordinator, at_once=True)

@@ -4,9 +4,10 @@ from collections.abc import Iterable, Mapping
 
 from ordeal.defects.finding import Circumstance
 from ordeal.kafka import codec
+from ordeal.kafka.client import Roles
 from ordeal.situations.clients.logs import COMPACTED, Log, complete_batches, delivered, keys_of, logs
 from ordeal.situations.clients.producers import Producer
-from ordeal.situations.cluster import Roles, only
+from ordeal.situations.cluster import only
 from ordeal.situations.episode import Episode
 from ordeal.situations.outcomes import NotReached, Overdue, Violation, reached_if, require
 
@@ -30,7 +31,7 @@ def fetch_in_old_epoch(episode: Episode) -> None:
         return {"Topics": [{"Topic": log.at.topic, "Partitions": [partition]}]}
 
     def fetch_at(offset: int, **session: int) -> codec.Values:
-        what = f"fetch at offset {offset} in leader epoch {old.epoch}" + " in a session" * bool(session)
+        what = f"fetch at offset {offset} in leader epoch {old.epoch}" + (" in a session" if session else "")
         response = episode.call(old.leader, "Fetch", request_at(offset) | session, what, attempts=1).body
         if response["ErrorCode"]:
             raise NotReached("the connection or the fetch session was lost")
@@ -45,7 +46,8 @@ def fetch_in_old_epoch(episode: Episode) -> None:
     follows = old.epoch >= 0 and not episode.cluster.is_foreign  # the protocol does not say how brokers replicate
     if follows:  # a follower's late fetch claims no record, so that it cannot advance the high watermark
         request = request_at(0) | {"ReplicaId": next(node for node in old.replicas if node != old.leader)}
-        _require_fenced(of_follower := episode.cluster.call(old.leader, "Fetch", request, as_broker=True), log, old, "follower")
+        of_follower = episode.cluster.call(old.leader, "Fetch", request, port=episode.cluster.replication_port)
+        _require_fenced(of_follower, log, old, "follower")
     sessions = [{"SessionId": session_id, "SessionEpoch": epoch} for epoch in (1, -1) if session_id]  # -1 closes it
     for session in ({}, *sessions):
         _require_fenced(

@@ -9,6 +9,9 @@ from ordeal.situations.episode import Episode
 from ordeal.situations.outcomes import NotReached, Overdue, Unsupported, reached_if, require
 
 NO_DELIVERY = "the share consumer got no record"
+EXPIRED_S = 1.2 * LOCK_S
+HEAD_START_S = 0.001  # of a release, so that the other member's fetch arrives while it is being persisted
+LATE_WRITE_S = 0.2  # the leader may write its new start offset after its response
 
 
 def _acquire(episode: Episode, consumer: ShareConsumer) -> list[int]:
@@ -16,7 +19,7 @@ def _acquire(episode: Episode, consumer: ShareConsumer) -> list[int]:
 
 
 def _watch_expired_locks(episode: Episode, consumer: ShareConsumer) -> None:
-    episode.sleep(1.2 * LOCK_S)
+    episode.sleep(EXPIRED_S)
     for _ in range(2):
         consumer.fetch(100)
 
@@ -59,7 +62,7 @@ def release_meets_fetch(episode: Episode) -> None:
     second.fetch(100, round(500 * LOCK_S))
     release = episode.in_background(functools.partial(first.acknowledge, acquired, RELEASE))
     began, has_failed = time.monotonic(), episode.cluster.watch_failures()
-    episode.sleep(0.001)
+    episode.sleep(HEAD_START_S)
     locked = set(second.fetch(100, 200))
     release.result()
     taken = sorted(locked.intersection(first.fetch(100, round(700 * LOCK_S))))
@@ -102,7 +105,7 @@ def late_share_state(episode: Episode) -> None:
         raise NotReached("no acknowledgement was confirmed")
     group.write()
     consumer.acknowledge(_acquire(episode, consumer), ACCEPT)
-    episode.sleep(0.2)  # the leader may write its new start offset after its response
+    episode.sleep(LATE_WRITE_S)
     group.write_state(node, state)
     episode.failover(group.log.at, at_once=True)
     node, loaded = group.read_state(cluster.roles(group.log.at).epoch)

@@ -1,9 +1,9 @@
 """Topics that are deleted and created again."""
 
+from ordeal.kafka.client import Partition
 from ordeal.kafka.error_codes import Error
 from ordeal.situations.clients.logs import Log, keys_of, logs
 from ordeal.situations.clients.producers import Producer
-from ordeal.situations.cluster import Partition
 from ordeal.situations.episode import QUIET, Episode
 from ordeal.situations.outcomes import Overdue, Unsupported, require
 
@@ -50,7 +50,7 @@ def recreated_topic(episode: Episode) -> None:
     cluster = episode.cluster
     _write_topic(episode)
     away: set[int] = set()
-    if episode.variation != QUIET and cluster.calm_since is None and len(cluster.nodes) > 1:
+    if episode.variation != QUIET and cluster.faults.calm_since is None and len(cluster.nodes) > 1:
         away = episode.during_faults(lambda: set(cluster.absent), "a replica was absent")
     log, keys = _recreate(episode, cluster.any_node())
     if returning := sorted(away.intersection(cluster.roles(log.at).replicas)):
@@ -62,7 +62,7 @@ def deletion_meets_failover(episode: Episode) -> None:
     """The controller fails when it has deleted a topic for a broker, and the topic has been created again."""
     episode.cluster.need_brokers(3)
     _write_topic(episode)
-    (controller,) = episode.during_faults(lambda: episode.cluster.failing_controllers, "the controller failed")
+    (controller,) = episode.during_faults(lambda: episode.cluster.faults.failing_controllers, "the controller failed")
     log, keys = _recreate(episode, episode.random.choice([node for node in episode.cluster.nodes if node != controller]))
     log.expect(keys)
 

@@ -15,6 +15,10 @@ from ordeal.situations.outcomes import NotReached, Refused, Unsupported, reached
 DIRTY_READ = "aborted-transaction-read"
 EXPIRED_MS = 8 * 86_400_000  # longer than any release keeps an idle producer by default
 EXPIRY_CHECK_S = 1.2
+COMMIT_SHARE = 0.6  # of an episode's only transaction
+END_SHARE = 0.6  # of the turns of a producer with an open transaction, so that transactions overlap and still end
+EITHER = 0.5  # for a choice in which neither outcome is the more telling one
+PARKED_S = 0.05  # in which the fetches reach the broker and begin to wait
 
 
 def _expect(committed: Mapping[Log, Sequence[str]]) -> None:
@@ -24,7 +28,7 @@ def _expect(committed: Mapping[Log, Sequence[str]]) -> None:
 
 def _end(episode: Episode, producer: Transactional, written: Mapping[Log, Sequence[str]]) -> None:
     """Commits or aborts the episode's only transaction, and checks its outcome."""
-    commit = episode.random.random() < 0.6
+    commit = episode.random.random() < COMMIT_SHARE
     producer.end(commit).ok()
     _expect({log: keys if commit else [] for log, keys in written.items()})
 
@@ -49,8 +53,8 @@ def interleaved_transactions(episode: Episode) -> None:
     committed: set[str] = set()
     for turn in range(14):
         producer = episode.random.choice(list(pending))
-        if pending[producer] and episode.random.random() < 0.6:
-            producer.end(commit := episode.random.random() < 0.5).ok()
+        if pending[producer] and episode.random.random() < END_SHARE:
+            producer.end(commit := episode.random.random() < EITHER).ok()
             committed.update(pending[producer] if commit else ())
             pending[producer] = []
         else:
@@ -76,7 +80,7 @@ def waiting_reader(episode: Episode) -> None:
     waiting = []
     for step in (lambda: producer.write(log, batch), lambda: producer.end(False).ok()):
         waiting += [episode.in_background(functools.partial(fetch, MinBytes=min_bytes)) for min_bytes in (1, 1 << 20)]
-        episode.sleep(0.05)
+        episode.sleep(PARKED_S)
         step()
     was_waiting = not all(one.done() for one in waiting)
     for one in waiting:
@@ -90,7 +94,7 @@ def fenced_producer(episode: Episode) -> None:
     (first, second), old = logs(episode, 2), Transactional(episode)
     old.write(first)
     zombie, new = old.zombie(), Transactional(episode)
-    keys = keys_of(new.write(first)) if episode.random.random() < 0.5 else []
+    keys = keys_of(new.write(first)) if episode.random.random() < EITHER else []
     episode.vary(new.coordinator, first.at)
     for log in (first, second):
         require(zombie.send(log, zombie.batch(log)).rejected(), "zombie-write", f"{log.at} accepted a write of a fenced producer")
@@ -123,7 +127,7 @@ def late_end_of_transaction(episode: Episode) -> None:
     """An EndTxn request arrives after its retry, when the next transaction is open."""
     _use_version_2(episode)
     (log,), producer = logs(episode), Transactional(episode)
-    commit = episode.random.random() < 0.5
+    commit = episode.random.random() < EITHER
     first, late = producer.write(log), producer.zombie()
     producer.end(commit).ok()
     second = producer.write(log)
@@ -214,8 +218,8 @@ def write_races_abort(episode: Episode) -> None:
         producer.add(second)
         if version == 2:
             producer.write(first)
-    if episode.variation != QUIET and cluster.calm_since is None and len(cluster.nodes) > 2:
-        episode.during_faults(lambda: cluster.are_verifications_late, "verifications were delayed")
+    if episode.variation != QUIET and cluster.faults.calm_since is None and len(cluster.nodes) > 2:
+        episode.during_faults(lambda: cluster.faults.are_verifications_late, "verifications were delayed")
     was_in_flight = False
     for producer in producers:
         racing = producer.zombie()
@@ -261,7 +265,9 @@ def _fail_over_before_markers(episode: Episode, of_coordinator: bool) -> None:
     producer, was_pending = Transactional(episode), False
     for commit in episode.random.sample((True, False), 2):
         for log, keys in committed.items():
-            keys += keys_of(producer.write(log)) * commit
+            written = producer.write(log)
+            if commit:
+                keys += keys_of(written)
         producer.end(commit).ok()
         pending = next((log for log in committed if log.fetch(log.end, 1)["LastStableOffset"] < log.end), None)
         was_pending |= bool(pending)

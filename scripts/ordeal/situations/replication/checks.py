@@ -4,7 +4,7 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 from ordeal.defects.finding import Circumstance, Finding
-from ordeal.situations.cluster import Partition, Roles
+from ordeal.kafka.client import Partition, Roles
 from ordeal.situations.outcomes import Violation, require
 from ordeal.situations.replication.eligibility import ELR_INSPECTED, Eligibility, Listing
 from ordeal.situations.replication.model import PartitionModel
@@ -75,7 +75,7 @@ class PartitionChecks:
         require(offset >= lowest, "lost-write", text, Circumstance.RECORD_REPLACED, offset)
 
     def _on_delivered(self, node: int, position: int, batches: Sequence[Batch]) -> int:
-        """Returns the consumer's next position."""
+        """Returns the consumer's next position. The topic has no retention, compaction or transactions, so its offsets have no gaps."""
         for base, end, epoch, records in batches:
             require(base <= position, "poll-skip", f"n{node} delivered offset {base} of {self.model.at} in place of {position}")
             for offset, key in records:
@@ -107,6 +107,7 @@ class PartitionChecks:
         return self.eligibility.check_log_end(node, Listing(*listing), end, epoch, sent_ns)
 
     def _on_replicas(self, logs: Sequence[tuple[int, Sequence[Batch]]]) -> None:
+        """The replicas are in sync, and the last write was committed before they were read, so none has an uncommitted tail."""
         first: dict[int, tuple[int, str]] = {}
         for node, batches in logs:
             for offset, key in (record for *_, records in batches for record in records):
@@ -115,6 +116,7 @@ class PartitionChecks:
                 require(key == expected, "diverged-replicas", text, offset=offset)
 
     def _on_listed(self, node: int, is_listed: bool) -> None:
+        """The topic is not deleted while it is observed. A response without brokers, which clients ignore, is no observation."""
         text = f"n{node} had listed {self.model.at.topic}, and then reported that it does not exist"
         require(is_listed or node not in self.listing, "forgotten-topic", text)
         self.listing |= {node} if is_listed else set()

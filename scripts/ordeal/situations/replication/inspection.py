@@ -7,7 +7,7 @@ import time
 from collections.abc import Callable, Iterable, Mapping
 
 from ordeal.kafka import codec
-from ordeal.situations.cluster import Roles
+from ordeal.kafka.client import Roles
 from ordeal.situations.episode import LATEST
 from ordeal.situations.outcomes import NotReached
 from ordeal.situations.replication.eligibility import Listing
@@ -32,10 +32,15 @@ class Inspection:
 
     def loops(self) -> list[Callable[[], float]]:
         """Each function returns a delay, after which it is to be called again."""
-        per_node = [self.inspect_logs] * (self._cluster.version("Metadata") >= 7)  # from then on, it has leader epochs
-        per_node += [self.inspect_metadata] * self._cluster.has_metadata_log
-        loops = [functools.partial(inspect, node) for inspect in per_node for node in self._cluster.nodes]
-        return [*loops, *[self.inspect_fetches] * self._cluster.dates_metadata, *[self.inspect_elr] * self._walk.lists_elr]
+        per_node = [self.inspect_logs] if self._cluster.version("Metadata") >= 7 else []  # from then on, it has leader epochs
+        if self._cluster.has_metadata_log:
+            per_node.append(self.inspect_metadata)
+        loops: list[Callable[[], float]] = [functools.partial(inspect, node) for inspect in per_node for node in self._cluster.nodes]
+        if self._cluster.dates_metadata:
+            loops.append(self.inspect_fetches)
+        if self._walk.lists_elr:
+            loops.append(self.inspect_elr)
+        return loops
 
     def inspect_metadata(self, node: int) -> float:
         """Clients take an unknown topic for deleted, and reset their sequence numbers or positions."""

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from ordeal.defects.finding import Circumstance
-from ordeal.situations.cluster import Partition, Roles
+from ordeal.kafka.client import Partition, Roles
 from ordeal.situations.outcomes import Violation, require
 
 SITUATIONS = {
@@ -73,7 +73,7 @@ class PartitionModel:
             return
         self.roles = roles
         if (roles.leader, roles.epoch, set(roles.isr)) != (before.leader, before.epoch, set(before.isr)):
-            self.note(f"n{roles.leader} leads{f' in epoch {roles.epoch}' * (roles.epoch >= 0)} with the ISR {sorted(roles.isr)}")
+            self.note(f"n{roles.leader} leads{f' in epoch {roles.epoch}' if roles.epoch >= 0 else ''} with the ISR {sorted(roles.isr)}")
         if not before.replicas:
             return
         self._added = (self._added | set(roles.replicas) - set(before.replicas)) & set(roles.replicas) - set(roles.isr)
@@ -92,6 +92,7 @@ class PartitionModel:
         self._appended.setdefault(offset, {})[value] = epoch
 
     def on_acknowledged(self, node: int, offset: int, value: str) -> None:
+        """With acks=all, the record is committed, and no fault of the rounds may replace a committed record."""
         entry = Entry(value, -1, f"n{node} acknowledged {value} at offset {offset} (acks=all)", self._now_ns())
         self.note(entry.source)
         self._agree(self._acknowledged.setdefault(offset, entry), entry, "lost-write", offset)
@@ -99,6 +100,7 @@ class PartitionModel:
         self.end = max(self.end, offset + 1)
 
     def on_read(self, node: int, offset: int, value: str, epoch: int) -> None:
+        """A consumer gets only committed records. Values are unique, and only an idempotent producer repeats one."""
         entry = Entry(value, epoch, f"n{node} delivered {value} of epoch {epoch} at offset {offset}", self._now_ns())
         self._agree(self._acknowledged.get(offset, entry), entry, "lost-write", offset)
         self._agree(self._read.setdefault(offset, entry), entry, "inconsistent-offsets", offset)

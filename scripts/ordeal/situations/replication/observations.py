@@ -9,7 +9,7 @@ from typing import Any
 from ordeal import paths
 from ordeal.defects.finding import Finding
 from ordeal.errors import OrdealError
-from ordeal.situations.cluster import Partition
+from ordeal.kafka.client import Partition
 from ordeal.situations.replication.checks import PartitionChecks
 
 DIRECTORY = "observations"

@@ -15,11 +15,11 @@ from pathlib import Path
 from typing import Any, Literal
 
 from ordeal.defects.finding import Finding
+from ordeal.kafka.client import Partition
 from ordeal.kafka.error_codes import Error, first_error, name_of
 from ordeal.situations import choices
 from ordeal.situations.clients.logs import FOLLOWER_FETCH, Batch, keys_of
 from ordeal.situations.clients.producers import Producer
-from ordeal.situations.cluster import Partition
 from ordeal.situations.episode import LATEST, Episode
 from ordeal.situations.journal import Journal
 from ordeal.situations.outcomes import NotReached, Violation
@@ -37,6 +37,11 @@ CONSUMER = -1  # as a replica id
 DEBUGGING_REPLICA = -2  # reads any replica of an older broker, and gets its log end from ListOffsets
 WRITE_TIMEOUT_MS = 500  # of the random writes, which must not wait for a partition without its minimum ISR
 OF_FETCH = ("t", "epoch", "offset", "last_epoch", "connection", "high_watermark")  # the fields that the checks use
+# Probabilities per tick. Elections come in bursts, and a replica that has just joined the ISR is the most likely to lack records.
+BURST_RATE, JOINED_S, ELECTED_S = 0.25, 4 * TICK_S, 5 * TICK_S
+REASSIGNMENT_RATE = 0.08  # per partition; most reassignments end before the next one
+EPISODE_ELECTION_RATE = 0.3  # of one partition that an episode is using
+FOLLOWER_READ_SHARE = 0.3  # of the partitions in a fetch that the broker does not lead
 
 
 class Subject(PartitionChecks):
@@ -172,19 +177,20 @@ class Walk:
         for subject in self.subjects:
             model, roles = subject.model, subject.model.roles
             followers = [node for node in roles.isr if node != roles.leader and node not in excluded]
-            joiners = [node for node in followers if now - model.joined.get(node, 0) < 4 * TICK_S]
-            rate = 0.25 if joiners or now - subject.elected_at < 5 * TICK_S else subject.election_rate  # elections come in bursts
+            joiners = [node for node in followers if now - model.joined.get(node, 0) < JOINED_S]
+            rate = BURST_RATE if joiners or now - subject.elected_at < ELECTED_S else subject.election_rate
             if (chosen := self._chosen_leaders) and not subject.reassigned:
                 if (node := chosen[model.at.number % len(chosen)]) in followers:
                     leaders[model.at] = node
             elif followers and not subject.idle and self._random.random() < rate:
                 leaders[model.at], subject.elected_at = self._random.choice(joiners or followers), now
-            elif subject.reassigned and len(self._cluster.nodes) > 2 and self._random.random() < 0.08:
+            elif subject.reassigned and len(self._cluster.nodes) > 2 and self._random.random() < REASSIGNMENT_RATE:
                 others = [node for node in self._cluster.nodes if node not in roles.replicas]
                 grown = [*roles.replicas, *self._random.sample(others, min(1, len(others)))]
                 replicas[model.at] = self._random.sample(roles.replicas, 2) if len(roles.replicas) > 2 else grown
                 self.observe(subject, "note", f"a reassignment to {replicas[model.at]} is requested")
-        if (in_use := sorted(set().union(*self._cluster.in_use.copy().values()))) and self._random.random() < 0.3:
+        in_use = sorted(set().union(*self._cluster.activity.in_use.copy().values()))
+        if in_use and self._random.random() < EPISODE_ELECTION_RATE:
             at = self._random.choice(in_use)
             leaders[at] = self._random.choice(self._cluster.roles(at, refresh=False).isr or self._cluster.nodes)
         if replicas:
@@ -276,7 +282,8 @@ class Walk:
         led = [subject for subject in self.subjects if subject.model.roles.leader == node]
         again = random.choice(self.subjects)  # a replica may have changed what it has delivered
         again.positions[node] = max(0, again.positions[node] - random.randint(1, 10))
-        positions = {one: one.positions[node] for one in self.subjects if one in led or (any_replica and random.random() < 0.3)}
+        chosen = [one for one in self.subjects if one in led or (any_replica and random.random() < FOLLOWER_READ_SHARE)]
+        positions = {one: one.positions[node] for one in chosen}
         for subject, batches in self.fetch(node, positions).items():
             if batches:
                 subject.positions[node] = self.observe(subject, "delivered", node, positions[subject], batches) or positions[subject]

@@ -11,11 +11,13 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 
 from ordeal.defects.finding import Circumstance, Finding
+from ordeal.kafka.client import Partition, Roles
+from ordeal.kafka.routing import Coordinator
 from ordeal.situations import disturbances, settings
 from ordeal.situations.choices import Choices
-from ordeal.situations.cluster import Cluster, Partition, Roles
+from ordeal.situations.cluster import Cluster
 from ordeal.situations.disturbances import ELECTION, RESTART, RETURN
-from ordeal.situations.episode import OFFLOAD, TOPIC_PREFIX, Coordinator
+from ordeal.situations.episode import OFFLOAD, TOPIC_PREFIX
 from ordeal.situations.faults import hosts
 from ordeal.situations.outcomes import NotReached, Overdue, Unserved, Violation
 from ordeal.situations.search import rules
@@ -164,14 +166,14 @@ class Player:
 
         while not is_replaced():
             run.sleep(2 * POLL_S)
-        run.forget_coordinators()
+        run.router.forget()
 
     def _await_stop(self) -> Ticket:
         ticket = self.ticket = Ticket(self.case.restart)
         while not ticket.nodes:
             self.run.sleep(POLL_S)
         self.run.lines.append(f"disturbance: {ticket.restart.fault} of {hosts(ticket.nodes)}")
-        self.run.forget_coordinators()
+        self.run.router.forget()
         return ticket
 
     def _await_start(self, leaders: list[Partition | Coordinator]) -> None:
@@ -202,7 +204,7 @@ class Player:
     def _delete_topics(self) -> None:
         """The deletion of a tiered topic can block Apache Kafka for minutes (docs/evidence/findings.md)."""
         cluster: Cluster = self.run.cluster
-        if names := [name for name in self.run.created_topics if name not in cluster.tiered_topics]:
+        if names := [name for name in self.run.created_topics if name not in cluster.activity.tiered_topics]:
             with contextlib.suppress(NotReached):  # a topic that remains only takes space
                 cluster.call(cluster.controller(), "DeleteTopics", {"TopicNames": names, "TimeoutMs": 0})
             for name in names:

@@ -13,13 +13,17 @@ from typing import Any
 from ordeal.defects.finding import Circumstance
 from ordeal.kafka import codec, differences, schema
 from ordeal.kafka.admin import COORDINATOR_TOPICS
+from ordeal.kafka.client import Partition
 from ordeal.kafka.error_codes import RETRIABLE, Error, name_of
 from ordeal.kafka.roles import Roles
+from ordeal.kafka.routing import Destination
 from ordeal.situations.choices import Choices
 from ordeal.situations.clients.logs import FILLER
-from ordeal.situations.cluster import Cluster, Partition
-from ordeal.situations.episode import STALL_S, Destination, Episode, Exchange, Reply, Result
+from ordeal.situations.cluster import Cluster
+from ordeal.situations.episode import Episode
 from ordeal.situations.outcomes import NotReached, Overdue
+from ordeal.situations.replies import Exchange, Reply
+from ordeal.situations.session import STALL_S, Result
 
 View = dict[str, Any]  # a response without anything that may differ between two runs
 SETTLE_S = 3  # for an effect to become visible, or for a new leader or a late broker to return the expected response to a read
@@ -150,7 +154,7 @@ class Run(Episode):
         cluster, pause_s, timeout_s = self.cluster, 0.01, timeout_s or SETTLE_S * self.cluster.time_scale
 
         def state() -> tuple[int, int, int]:
-            return progress(), cluster.failures_begun, cluster.failures_ended
+            return progress(), cluster.faults.begun, cluster.faults.ended
 
         deadline, before = cluster.pace.now() + timeout_s, state()
         while not holds():
@@ -195,10 +199,6 @@ class Run(Episode):
         deadline = time.monotonic() + seconds
         while (left_s := deadline - time.monotonic()) > 0:
             self.sleep(min(left_s, 0.1))
-
-    def forget_coordinators(self) -> None:
-        self._coordinators.clear()
-        self._informants.clear()
 
     def _view_of(self, api: str, response: codec.Values, position: Callable[[int], int]) -> View:
         def cleaned(value: Any, name: str = "") -> Any:

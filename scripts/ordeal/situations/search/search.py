@@ -58,7 +58,7 @@ class Search:
 
         def generation_of(players: Players) -> Generation:
             generation = Generation(players, stopped, self._victim(kinds))
-            generation.allow(GENERATION_MAX_S, cluster.faults_over.is_set)
+            generation.allow(GENERATION_MAX_S, cluster.faults.over.is_set)
             return generation
 
         generation, failures = generation_of(self._players), []
@@ -67,7 +67,7 @@ class Search:
             self._examine_each_rule(generation, [one for one in plain.values() if isinstance(one, Failure)])
         outcomes = generation.run_disturbed(plain)
         missed = sum(isinstance(outcome, NotReached) for outcome in outcomes)
-        if generation.is_over() and not cluster.faults_over.is_set() and 2 * missed > len(cases):
+        if generation.is_over() and not cluster.faults.over.is_set() and 2 * missed > len(cases):
             self._journal.record_undecided(cases[0][0].subject, f"only {len(cases) - missed} of {len(cases)} generated cases ended in time")
         for (case, covered), outcome in zip(cases, outcomes):
             if isinstance(outcome, NotReached):
@@ -77,7 +77,7 @@ class Search:
             else:
                 self._journal.record_reached(case.subject, choices=covered)
         self._examine(generation, [one for one in failures if not (cluster.is_foreign and one.is_plain)])
-        if self._lockstep and not cluster.faults_over.is_set():
+        if self._lockstep and not cluster.faults.over.is_set():
             self._lockstep.compare([case for case, _ in cases], generation_of)
 
     def _victim(self, kinds: Collection[restarts.Restart]) -> int:

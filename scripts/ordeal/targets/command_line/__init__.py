@@ -73,7 +73,7 @@ class CommandLine(Target):
             reported = facts.survey.defaults | self.spec.settings
             shortest = number(reported, "group.min.session.timeout.ms") or USUAL_SESSION_MIN_MS
             self.spec.workload_extra["session_timeout_ms"] = max(situation_settings.SESSION_TIMEOUT_MS, shortest)
-        ids = f"the id{'s' * (len(self._ids) > 1)} {', '.join(map(str, self._ids))}"
+        ids = f"the id{'s' if len(self._ids) > 1 else ''} {', '.join(map(str, self._ids))}"
         terminal.phase("inspect", f"{self.title} has {ids}, and advertises {count(len(facts.apis), 'API')}")
         if self.spec.command:  # it is a trial
             self._left_out = capabilities.fit(self.spec, facts.apis, facts.librdkafka_trouble, capabilities.why_no_exactly_once(facts.apis))

@@ -66,7 +66,7 @@ def _await_cluster(target: Target, brokers: StartedBrokers) -> dict[int, Endpoin
         is_late = time.monotonic() - began > target.start_s
         if responded and (is_late or (len(listed) == 1 and time.monotonic() - responded > APART_S)):
             text = f"--broker-command: the {len(nodes)} nodes do not form a cluster, because the first lists {count(len(listed), 'broker')}"
-            raise usage(text, "use --nodes 1, or tell each node about the others with {voters}, {peers} or {config}")
+            raise usage(text, "tell each node about the others with {voters}, {peers} or {config}, or run a trial with --nodes 1")
         if is_late:
             raise brokers.error(1, f"did not respond to Metadata within {target.start_s} s ({trouble})")
         time.sleep(POLL_S)

@@ -20,6 +20,7 @@ BLOCKED_S, OPEN_S, EFFECT_S = 0.3, 5, 10
 DATAGRAMS = 100
 
 Link = tuple[Member, Member]  # a sender and a receiver
+COUNTER_POLL_S, LISTENER_POLL_S = 0.05, 0.2  # only the second opens connections
 
 
 def supports(params: dict[str, object]) -> bool:
@@ -212,7 +213,7 @@ class MemberLinks(Injector):
                 return f"{count(sum(affected), 'packet')} between the cluster's hosts affected so far"
             if time.monotonic() > deadline:
                 raise OrdealError(f"no IPv4 packet between the cluster's hosts was affected within {EFFECT_S} s")
-            time.sleep(0.05)
+            time.sleep(COUNTER_POLL_S)
         raise Missed("no link has a running host with such a listener at its end")
 
     def _verify_delayed(self, fault: Fault) -> str:
@@ -252,7 +253,7 @@ class MemberLinks(Injector):
         while any(self._refusals(fault, members)):
             if time.monotonic() > deadline:
                 raise OrdealError("a listener still refuses connections")
-            time.sleep(0.2)
+            time.sleep(LISTENER_POLL_S)
         return "no listener refuses connections because of this fault"
 
     def _reset(self, fault: Fault) -> str:

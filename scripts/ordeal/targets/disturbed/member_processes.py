@@ -19,6 +19,7 @@ EFFECTS = {
 }
 AGENT_S = 400  # longer than the agent's own limits
 SERVE_S, RESTARTS_S = 180, 45
+SERVE_POLL_S = 0.3  # each attempt opens a connection to a broker that is starting
 
 
 class MemberProcesses(Injector):
@@ -125,7 +126,7 @@ class MemberProcesses(Injector):
         self._refresh(member)
         while not self._serves(member):
             waited_s, pid = time.monotonic() - began, member.pid
-            if waited_s > SERVE_S or self._closed.wait(0.3):
+            if waited_s > SERVE_S or self._closed.wait(SERVE_POLL_S):
                 raise OrdealError(f"{member.name} does not serve {SERVE_S} s after its start")
             member.refresh()
             if not member.pid and waited_s > RESTARTS_S:

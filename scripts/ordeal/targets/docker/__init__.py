@@ -35,6 +35,7 @@ SETTLE_S, START_S = 15, 240
 LOG_LINES, RESTARTS_MAX = 15, 6
 OF_A_PROJECT = ("compose_profile", "allow_shared", "broker_data")
 THIS_MACHINE = ("host.docker.internal", "gateway.docker.internal", "kubernetes.docker.internal", "host.containers.internal")
+START_POLL_S = 1  # each attempt runs the Docker client
 
 
 class _OneOrMore(argparse.Action):
@@ -152,7 +153,7 @@ class DockerCluster(DisturbedCluster):
             if time.monotonic() - began > START_S or crashing or not self.members:
                 return brokers or self._report_no_broker(containers)
             terminal.live("compose", f"waiting for the brokers · {len(brokers)} registered · {seconds(time.monotonic() - began)}")
-            time.sleep(1)
+            time.sleep(START_POLL_S)
 
     def _report_no_broker(self, containers: list[Container]) -> dict[int, admin.Endpoint]:
         try:

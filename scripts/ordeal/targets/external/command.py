@@ -16,6 +16,7 @@ from ordeal.testbed.nemesis import Nemesis
 
 VERB = "command.run"
 EFFECT_S = 15  # after the command has exited
+EFFECT_POLL_S = 0.1
 
 
 def added_to(plan: plans.Plan) -> plans.Plan:
@@ -64,7 +65,7 @@ class UserCommand(Injector):
             while not any(self._seen.values()):
                 if time.monotonic() > deadline:
                     raise OrdealError("the command of --during had no visible effect: no leader or ISR changed, and every broker responded")
-                time.sleep(0.1)
+                time.sleep(EFFECT_POLL_S)
             return "the command exited with 0 after " + ", ".join(count(times, what) for what, times in self._seen.items() if times)
         finally:
             self._active = self._healing = False

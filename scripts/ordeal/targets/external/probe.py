@@ -8,6 +8,7 @@ import time
 from ordeal.config.spec import Spec
 from ordeal.errors import OrdealError
 from ordeal.kafka.codec import Values
+from ordeal.kafka.routing import GROUP_KEY, TRANSACTION_KEY
 from ordeal.kafka.survey import MIN_ISR, Call, Survey, number
 from ordeal.targets.external.replication import INTERNAL
 from ordeal.terminal import count
@@ -19,8 +20,8 @@ REFUSALS = {
     44: "POLICY_VIOLATION",
     53: "TRANSACTIONAL_ID_AUTHORIZATION_FAILED",
 }
-GROUP, TRANSACTION = 0, 1  # the key types of FindCoordinator
 CREATION_S = 5
+CREATION_POLL_S = 0.2  # each attempt is a request to a user's cluster
 
 
 class Probe:
@@ -48,11 +49,11 @@ class Probe:
         if needs == "records":
             return ""
         group = str(self._spec.workload_extra.get("group", self._name))
-        why = self._denied("groups", "Heartbeat", {"GroupId": group, "MemberId": "probe"}) or self._impossible(GROUP)
+        why = self._denied("groups", "Heartbeat", {"GroupId": group, "MemberId": "probe"}) or self._impossible(GROUP_KEY)
         if why or needs != "transactions":
             return why
         request = {"TransactionalId": f"{group}-probe", "TransactionTimeoutMs": 0}  # an invalid timeout, so that nothing is stored
-        return self._denied("transactional ids", "InitProducerId", request) or self._impossible(TRANSACTION)
+        return self._denied("transactional ids", "InitProducerId", request) or self._impossible(TRANSACTION_KEY)
 
     def _denied(self, what: str, api: str, request: Values) -> str:
         error = REFUSALS.get(self._response(api, 0, request)["ErrorCode"])
@@ -67,5 +68,5 @@ class Probe:
         while self._response("FindCoordinator", 1, {"Key": self._name, "KeyType": key_type})["ErrorCode"]:
             if time.monotonic() > deadline:
                 return f"{topic} cannot be created: {setting} is {replicas}, and the cluster has {count(self._spec.nodes, 'broker')}"
-            time.sleep(0.2)
+            time.sleep(CREATION_POLL_S)
         return ""

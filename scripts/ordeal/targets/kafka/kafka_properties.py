@@ -10,6 +10,10 @@ from ordeal.config.spec import PAGE_CACHE, Spec
 from ordeal.situations.composed import MOVE_LOGS
 
 
+def _log_directories(spec: Spec) -> list[str]:
+    return ["data", "data2"] if any(MOVE_LOGS in one for one in spec.rounds) else ["data"]
+
+
 def broker_properties(spec: Spec, node: int, directory: Path) -> dict[str, str]:
     """Returns the properties that KRaft and ZooKeeper have in common."""
     replicas, in_sync = str(min(3, spec.nodes)), str(min(2, spec.nodes))
@@ -18,7 +22,7 @@ def broker_properties(spec: Spec, node: int, directory: Path) -> dict[str, str]:
         **spec.addresses.listeners(node, (CLIENT, REPLICATION)),
         "listener.security.protocol.map": "CLIENT:PLAINTEXT,REPLICATION:PLAINTEXT,CONTROLLER:PLAINTEXT",
         "inter.broker.listener.name": "REPLICATION",
-        "log.dirs": ",".join(str(directory / name) for name in ("data", *["data2"] * any(MOVE_LOGS in one for one in spec.rounds))),
+        "log.dirs": ",".join(str(directory / name) for name in _log_directories(spec)),
         "num.partitions": str(spec.partitions),
         "default.replication.factor": str(spec.rf),
         "min.insync.replicas": str(spec.min_isr),

@@ -15,6 +15,7 @@ VERBS = ("pod.delete", "pod.evict")
 RESTARTS = ("proc.kill", "proc.restart")
 REPLACE_S = 480
 QUIET_S = 10  # a controller deletes the next pod within this time after all have become ready
+REPLACE_POLL_S = 0.1
 
 
 class PodProcesses(MemberProcesses):
@@ -90,7 +91,7 @@ class PodProcesses(MemberProcesses):
     def _await(self, condition: Callable[[], bool], problem: Callable[[], str]) -> None:
         deadline = time.monotonic() + REPLACE_S
         while not condition():
-            if time.monotonic() > deadline or self._closed.wait(0.1):
+            if time.monotonic() > deadline or self._closed.wait(REPLACE_POLL_S):
                 raise OrdealError(f"after {REPLACE_S} s, {problem()}")
 
     def _take_down(self, member: Member, action: str, fault: Fault) -> str:

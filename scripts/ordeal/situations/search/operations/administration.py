@@ -34,6 +34,9 @@ SCRAM_SHA_256, SCRAM_SHA_512 = 1, 2
 OWN_SOURCES = (1, 8)  # of settings that a topic or a group has itself
 ENTITY_TYPES = (("client-id",), ("client-id", "user"), ("user",))
 ANY, MATCH, LITERAL, PREFIXED, READ, WRITE, DENY, ALLOW = 1, 2, 3, 4, 3, 4, 2, 3  # of ACLs
+VALIDATED_SHARE = 0.1  # of the changes of settings; these must have no effect
+DELETION_SHARE = 0.4  # of the changes of credentials and ACLs, so that some of them remain
+STRICT_SHARE = 0.3  # of the descriptions of quotas
 
 
 class AdminClients(LogClients):
@@ -84,11 +87,11 @@ class AdminClients(LogClients):
     def alter_settings(self, chance: random.Random) -> None:
         resource_type, configs = chance.choice((TOPIC, TOPIC, GROUP)), list[codec.Values]()
         for key in chance.sample(sorted(SETTINGS[resource_type]), chance.randint(1, 2)):
-            operation = chance.choice((SET, SET, DELETE, *[APPEND, SUBTRACT] * key.endswith("replicas")))
+            operation = chance.choice((SET, SET, DELETE, APPEND, SUBTRACT) if key.endswith("replicas") else (SET, SET, DELETE))
             [value] = chance.choices(SETTINGS[resource_type][key], (5, 5, 1))
             configs.append({"Name": key, "ConfigOperation": operation, "Value": None if operation == DELETE else str(value)})
         resource = {"ResourceType": resource_type, "ResourceName": self.run.name, "Configs": configs}
-        is_validated = chance.random() < 0.1
+        is_validated = chance.random() < VALIDATED_SHARE
         is_accepted = self._alter("IncrementalAlterConfigs", {"Resources": [resource], "ValidateOnly": is_validated}, "change settings")
         for config in configs if is_accepted and not is_validated else ():
             before, given = self._values[resource_type].get(config["Name"], set()), _elements(config["Value"])
@@ -107,8 +110,8 @@ class AdminClients(LogClients):
         credential = {"Name": self._entity, "Mechanism": chance.choice((SCRAM_SHA_256, SCRAM_SHA_512))}
         secret = {"Iterations": chance.randint(4096, 8192), "Salt": chance.randbytes(16), "SaltedPassword": chance.randbytes(32)}
         name = _name_of(credential)
-        if chance.random() < 0.4:
-            self.run.cluster.effects[f"deletion of {name}"] += 1
+        if chance.random() < DELETION_SHARE:
+            self.run.cluster.activity.effects[f"deletion of {name}"] += 1
             if self._alter("AlterUserScramCredentials", {"Deletions": [credential]}, "delete a credential"):
                 self._credentials.pop(name, None)
         elif self._alter("AlterUserScramCredentials", {"Upsertions": [credential | secret]}, "set a credential"):
@@ -116,7 +119,7 @@ class AdminClients(LogClients):
 
     def alter_acls(self, chance: random.Random) -> None:
         pattern, operation, permission = map(chance.choice, ((LITERAL, PREFIXED), (READ, WRITE), (ALLOW, DENY)))
-        if chance.random() < 0.4:
+        if chance.random() < DELETION_SHARE:
             if self._alter("DeleteAcls", {"Filters": [self._acl_filter() | {"PatternTypeFilter": pattern}]}, "delete ACLs"):
                 self._acls = {one for one in self._acls if one[0] != pattern}
             return
@@ -150,7 +153,7 @@ class AdminClients(LogClients):
 
     def describe_entities(self, chance: random.Random) -> None:
         self._await_changes()
-        self._describe_quotas(chance.choice(ENTITY_TYPES), is_strict=chance.random() < 0.3)
+        self._describe_quotas(chance.choice(ENTITY_TYPES), is_strict=chance.random() < STRICT_SHARE)
         self._describe_acls(chance.choice((ANY, MATCH)))
         self._describe_credentials()
 
@@ -166,7 +169,10 @@ class AdminClients(LogClients):
 
     def _describe_acls(self, pattern: int) -> None:
         """A longer name matches only the prefixed ones."""
-        request = self._acl_filter() | {"PatternTypeFilter": pattern, "ResourceNameFilter": self._entity + "x" * (pattern == MATCH)}
+        request = self._acl_filter() | {
+            "PatternTypeFilter": pattern,
+            "ResourceNameFilter": self._entity + ("x" if pattern == MATCH else ""),
+        }
         reply = self.run.call(self._at, "DescribeAcls", request | {"PrincipalFilter": f"User:{self._entity}"}, "describe the ACLs")
         if not reply.error:
             found = [
@@ -185,7 +191,7 @@ class AdminClients(LogClients):
         try:
             self.run.compare(api, what, view, predicted=self._credentials.copy())
         except Difference as difference:
-            if is_lost_credential(difference, self.run.cluster.effects):
+            if is_lost_credential(difference, self.run.cluster.activity.effects):
                 difference.circumstance = Circumstance.CREDENTIAL_LOST
             raise
 

@@ -5,21 +5,23 @@ import random
 from collections.abc import Mapping, Sequence
 from typing import ClassVar
 
+from ordeal.kafka.client import Partition
+from ordeal.kafka.routing import GROUP_KEY, SHARE_STATE_KEY, TRANSACTION_KEY, Coordinator
 from ordeal.situations.clients.groups import PARTITIONS, Group
 from ordeal.situations.clients.logs import COMPACTED
-from ordeal.situations.cluster import Cluster, Partition, only
-from ordeal.situations.episode import GROUP, LATEST, TOPIC_PREFIX, Coordinator, Episode
+from ordeal.situations.cluster import Cluster, only
+from ordeal.situations.episode import GROUP, LATEST, TOPIC_PREFIX, Episode
 from ordeal.situations.outcomes import NotReached
 from ordeal.situations.search.run import Run
 
 RELOAD, COMPACTION = "a coordinator's reload", "a compaction"
 SUBSCRIBED_TOPIC = f"{TOPIC_PREFIX}subscribed"  # it has no records, so all groups share it
-OF_GROUP, OF_TRANSACTION, OF_SHARE_STATE = range(3)  # the key types of coordinators
 ANCHOR = max(PARTITIONS)  # the partition whose offset keeps a group from expiring
 CLEANER_PASS_S = 0.5  # the cleaner's interval, twice and more
 EAGER_CLEANER = {key: COMPACTED[key] for key in ("segment.ms", "min.cleanable.dirty.ratio")}
 # Apache Kafka otherwise computes an assignment later, and ends a session after 45 s. Each key follows the type of the group.
 PROMPT_GROUP = {"assignment.interval.ms": "0", "assignor.offload.enable": "false", "session.timeout.ms": "60000"}
+WITH_EPOCH_SHARE = 0.4  # of the committed offsets; a commit without one must clear the earlier one
 
 
 class Clients:
@@ -58,9 +60,9 @@ class Clients:
         for at in self.partitions:
             self.run.list_offset(at, LATEST)
         for coordinator in self.coordinators:
-            if coordinator.key_type == OF_GROUP:
+            if coordinator.key_type == GROUP_KEY:
                 self.run.call(coordinator, "DescribeGroups", {"Groups": [coordinator.key]}, "describe the group")
-            elif coordinator.key_type == OF_TRANSACTION:
+            elif coordinator.key_type == TRANSACTION_KEY:
                 self.run.call(coordinator, "DescribeTransactions", {"TransactionalIds": [coordinator.key]}, "describe the transaction")
 
     def write_uncommitted(self, node: int, partitions: Sequence[Partition]) -> None:
@@ -69,7 +71,7 @@ class Clients:
     def compact(self) -> None:
         """Rolls the logs of the coordinators with a record of another id, and gives their cleaners time."""
         run = self.run
-        by_partition = {run.partition_of(one): one for one in self.coordinators if one.key_type != OF_SHARE_STATE}
+        by_partition = {run.partition_of(one): one for one in self.coordinators if one.key_type != SHARE_STATE_KEY}
         self._eagerly_cleaned += by_partition
         for at in by_partition:
             run.configure_topic(at, EAGER_CLEANER)
@@ -86,7 +88,7 @@ class Clients:
             self._eagerly_cleaned.pop()
 
     def _fill(self, coordinator: Coordinator) -> None:
-        if coordinator.key_type == OF_TRANSACTION:
+        if coordinator.key_type == TRANSACTION_KEY:
             self.run.call(coordinator, "InitProducerId", {"TransactionalId": coordinator.key, "TransactionTimeoutMs": 60_000}, "fill")
         else:
             (group := self._group()).coordinator = coordinator
@@ -128,7 +130,7 @@ def offset_fields(group: Group, chance: random.Random) -> dict[str, object]:
     partitions = []
     for number in chance.sample(range(ANCHOR), chance.randint(1, 2)):
         partition = {"PartitionIndex": number, "CommittedOffset": chance.choice((chance.randrange(100), 2**40 + chance.randrange(100)))}
-        partition |= {"CommittedLeaderEpoch": chance.randrange(9)} if chance.random() < 0.4 else {}
+        partition |= {"CommittedLeaderEpoch": chance.randrange(9)} if chance.random() < WITH_EPOCH_SHARE else {}
         partitions.append(partition | {"CommittedMetadata": chance.choice(("", None, f"m{chance.randrange(100)}", "é" * 100))})
     return {"Topics": [{"Name": group.topic, "Partitions": partitions}]}
 

@@ -10,13 +10,15 @@ from typing import Any, ClassVar
 
 from ordeal.defects.finding import Circumstance
 from ordeal.kafka import batches
+from ordeal.kafka.client import Partition
 from ordeal.kafka.error_codes import Error
 from ordeal.situations import disturbances
 from ordeal.situations.clients.logs import FILLER, Batch, batch_of, complete_batches, offset_of
 from ordeal.situations.clients.producers import Producer
-from ordeal.situations.cluster import Partition, only
-from ordeal.situations.episode import EARLIEST, LATEST, Reply
+from ordeal.situations.cluster import only
+from ordeal.situations.episode import EARLIEST, LATEST
 from ordeal.situations.outcomes import NotReached
+from ordeal.situations.replies import Reply
 from ordeal.situations.search.operations.base import Clients
 from ordeal.situations.search.operations.tracked_log import MAX_TIMESTAMP, TrackedLog
 from ordeal.situations.search.run import Difference, Run, View
@@ -30,6 +32,9 @@ RETENTION_MARGIN_MS, RETENTION_PASS_S = 120_000, 1.2  # for the time in which th
 # The weights of the numbers of records in a batch. Where all have one size, the sequence numbers of different batches coincide.
 BATCH_SIZES = ({1: 8, 2: 5, 3: 3, 40: 1}, {1: 2, 2: 3, 5: 3}, {1: 1}, {2: 1})
 OF_LOGS = (disturbances.ELECTION, disturbances.RETURN, disturbances.REBUILD, disturbances.MOVE, disturbances.ROLL, disturbances.GROWTH)
+NULL_KEY_SHARE = 0.1
+FROM_POSITION_SHARE = 0.6  # of the reads; the others may begin inside a batch or a transaction
+READ_COMMITTED_SHARE = 0.8  # it checks more, because it also needs the aborted transactions
 
 
 class Writer:
@@ -74,7 +79,7 @@ class LogClients(Clients):
         return {"Key": self.new_key(number, chance), "Value": value, "Timestamp": timestamp}
 
     def new_key(self, number: int, chance: random.Random) -> str | None:
-        return None if chance.random() < 0.1 else f"k{number}"
+        return None if chance.random() < NULL_KEY_SHARE else f"k{number}"
 
     def new_batch(
         self, chance: random.Random, log: TrackedLog, producer: Producer | None = None, record: Callable[[], Batch] | None = None
@@ -183,8 +188,8 @@ class LogClients(Clients):
 
     def read(self, chance: random.Random) -> None:
         for log in self.logs:
-            first = log.consumed if chance.random() < 0.6 else chance.randint(log.consumed, len(log.offsets))
-            self.compare_records(log, first, isolation=int(chance.random() < 0.8))
+            first = log.consumed if chance.random() < FROM_POSITION_SHARE else chance.randint(log.consumed, len(log.offsets))
+            self.compare_records(log, first, isolation=int(chance.random() < READ_COMMITTED_SHARE))
 
     def compare_records(self, log: TrackedLog, first: int, isolation: int) -> None:
         predicted = log.view_of(log.predicted(first, isolation, self.consumable(log)))
@@ -197,7 +202,7 @@ class LogClients(Clients):
             for _ in range(3):
                 timestamp = self.first_timestamp + int(chance.random() * RECORD_INTERVAL_MS * (len(log.offsets) + 5))
                 self._look_up(log, chance.choice([timestamp, *log.timestamps[-3:]]), chance.randrange(2))
-            is_local = log.at.topic not in self.run.cluster.tiered_topics  # Apache Kafka seeks the largest only in local segments
+            is_local = log.at.topic not in self.run.cluster.activity.tiered_topics  # Apache Kafka seeks the largest only in local segments
             if is_local and self.run.cluster.offers("ListOffsets", 7):
                 self._look_up(log, MAX_TIMESTAMP, 0, version=7)
 

@@ -7,10 +7,11 @@ from collections.abc import Mapping, Sequence
 from typing import ClassVar
 
 from ordeal.kafka import codec
+from ordeal.kafka.client import Partition
 from ordeal.kafka.error_codes import RETRIABLE, Error
 from ordeal.situations import disturbances
 from ordeal.situations.clients.logs import Batch
-from ordeal.situations.cluster import Cluster, Partition
+from ordeal.situations.cluster import Cluster
 from ordeal.situations.outcomes import require
 from ordeal.situations.search.operations.logs import DELETION
 from ordeal.situations.search.operations.tracked_log import TrackedLog, end_of, records_in

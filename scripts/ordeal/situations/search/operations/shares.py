@@ -8,12 +8,14 @@ from typing import ClassVar
 
 from ordeal.kafka import codec, primitives, versions
 from ordeal.kafka.admin import COORDINATOR_TOPICS
+from ordeal.kafka.client import Partition
 from ordeal.kafka.error_codes import Error
+from ordeal.kafka.routing import GROUP_KEY, SHARE_STATE_KEY, Coordinator
 from ordeal.situations.clients.shares import ACCEPT, DELIVERY_LIMIT, REJECT, RELEASE, VERBS
-from ordeal.situations.cluster import Cluster, Partition
-from ordeal.situations.episode import Coordinator, Reply
+from ordeal.situations.cluster import Cluster
 from ordeal.situations.outcomes import NotReached, Unsupported
-from ordeal.situations.search.operations.base import COMPACTION, OF_GROUP, OF_SHARE_STATE, RELOAD
+from ordeal.situations.replies import Reply
+from ordeal.situations.search.operations.base import COMPACTION, RELOAD
 from ordeal.situations.search.operations.logs import OF_LOGS
 from ordeal.situations.search.operations.tracked_log import TrackedLog
 from ordeal.situations.search.operations.transactions import TransactionClients
@@ -22,6 +24,8 @@ from ordeal.situations.search.run import Run, View
 OPEN, CLOSE = 0, -1  # as epochs of a share session
 GAP = 0  # acknowledges an offset without a record
 RECORDS_MAX = 500  # more than a case writes
+RANGES_SHARE = 0.6  # of the acknowledgements; the others have one batch per offset
+SETTING_SHARE = 0.5  # per setting of the group
 
 
 def need_share_groups(cluster: Cluster) -> None:
@@ -85,8 +89,8 @@ class ShareSession:
         numbers = {offset: number for number, offset in enumerate(self._log.offsets)}
         by_offset = {at: kinds.get(numbers[at], ACCEPT) if at in numbers else GAP for at in sorted(self._counts)}
         rows: list[codec.Values] = []
-        has_ranges = chance.random() < 0.6
-        for _, run in itertools.groupby(enumerate(by_offset), lambda pair: pair[1] - has_ranges * pair[0]):
+        has_ranges = chance.random() < RANGES_SHARE
+        for _, run in itertools.groupby(enumerate(by_offset), lambda pair: pair[1] - (pair[0] if has_ranges else 0)):
             offsets = [offset for _, offset in run]
             types = [by_offset[offset] for offset in offsets]
             rows.append(
@@ -111,14 +115,14 @@ class ShareClients(TransactionClients):
     def __init__(self, run: Run, first_timestamp: int):
         super().__init__(run, first_timestamp)
         (self._log,) = self.logs
-        self._coordinator = Coordinator(run.name, OF_GROUP)
+        self._coordinator = Coordinator(run.name, GROUP_KEY)
         self._deliveries: Counter[int] = Counter()  # by the number of the record
         self._settled: set[int] = set()
         self.await_leaders()
         self._start_at(0)
-        has_own_topic = run.cluster.partitions(COORDINATOR_TOPICS[OF_SHARE_STATE], refresh=False)  # Ordeal's broker uses the group's log
+        has_own_topic = run.cluster.partitions(COORDINATOR_TOPICS[SHARE_STATE_KEY], refresh=False)  # Ordeal's broker uses the group's log
         key = f"{run.name}:{run.cluster.topic_ids[run.name]}:0"
-        self.coordinators.append(Coordinator(key, OF_SHARE_STATE) if has_own_topic else self._coordinator)
+        self.coordinators.append(Coordinator(key, SHARE_STATE_KEY) if has_own_topic else self._coordinator)
 
     @classmethod
     def need(cls, cluster: Cluster) -> None:
@@ -126,7 +130,7 @@ class ShareClients(TransactionClients):
 
     def create_partitions(self) -> list[Partition]:
         wanted = {"isolation.level": "read_committed", "delivery.count.limit": "2"}
-        settings = self.configure_group("share", {key: value for key, value in wanted.items() if self.style.random() < 0.5})
+        settings = self.configure_group("share", {key: value for key, value in wanted.items() if self.style.random() < SETTING_SHARE})
         self._isolation, self._limit = int("isolation.level" in settings), int(settings.get("delivery.count.limit", DELIVERY_LIMIT))
         return self.run.topic(1, {})
 

@@ -32,6 +32,8 @@ OF_MEMBERS = {"join": 3, "leave": 1, "heartbeat": 1.5, "reconcile": 4}
 OF_OFFSETS = {"commit": 3, "fetch_offsets": 1}
 ASSIGNORS = (None, "uniform", "range")
 STRAYS = "the number of owned partitions without a subscription"
+RECONCILED_SHARE = 0.6  # of the added partitions, which alone must then cause a new assignment
+FROM_LATEST_SHARE = 0.7  # of the share groups on Ordeal's broker
 
 
 class Subscriptions(TopicClients):
@@ -138,7 +140,7 @@ class Subscriptions(TopicClients):
 
     def add_partition(self, chance: random.Random) -> None:
         """Often, nothing else is pending that would lead to a new assignment."""
-        around = [self.reconcile] if self.members and chance.random() < 0.6 else []
+        around = [self.reconcile] if self.members and chance.random() < RECONCILED_SHARE else []
         for operation in (*around, super().add_partition, *around):
             operation(chance)
 
@@ -249,7 +251,7 @@ class ShareSubscriptions(Subscriptions):
 
     def group_settings(self) -> dict[str, str]:
         """Apache Kafka does not persist a start at the latest offset before the first acknowledgement."""
-        return {} if self.run.cluster.is_reference and self.style.random() < 0.7 else {"auto.offset.reset": "earliest"}
+        return {} if self.run.cluster.is_reference and self.style.random() < FROM_LATEST_SHARE else {"auto.offset.reset": "earliest"}
 
     def grow(self, topic: Topic, chance: random.Random) -> None:
         """A new partition of a topic that the group reads is delivered from its beginning, whatever the setting."""

@@ -6,11 +6,11 @@ from collections.abc import Mapping
 from typing import ClassVar
 
 from ordeal.defects.finding import Circumstance
+from ordeal.kafka.client import Partition
 from ordeal.kafka.differences import ABSENT
 from ordeal.kafka.versions import shown
 from ordeal.situations import choices
 from ordeal.situations.clients.logs import ABORT_MARKER, COMMIT_MARKER, COMPACTED, FOLLOWER_FETCH
-from ordeal.situations.cluster import Partition
 from ordeal.situations.outcomes import NotReached
 from ordeal.situations.search.operations.base import CLEANER_PASS_S, COMPACTION
 from ordeal.situations.search.operations.logs import OF_LOGS, Writer
@@ -23,6 +23,7 @@ KEYS_USED = 4
 HOUR_MS, DAY_MS = 3_600_000, 86_400_000  # the timestamps of the records are between these two ages
 HELD = {"min.compaction.lag.ms": DAY_MS}  # so that only a disturbance compacts
 PASSES = 2  # the first one leaves tombstones and markers
+RETAINED_TOMBSTONES_SHARE = 0.25  # of the tables; in the others, compaction may remove tombstones at once
 
 
 class TableClients(TransactionClients):
@@ -38,7 +39,7 @@ class TableClients(TransactionClients):
     RETRIED_BATCHES = 1  # compaction retains only the last batch of a producer
 
     def create_partitions(self) -> list[Partition]:
-        self._keys, self._retains_tombstones = self.style.sample(KEYS, KEYS_USED), self.style.random() < 0.25
+        self._keys, self._retains_tombstones = self.style.sample(KEYS, KEYS_USED), self.style.random() < RETAINED_TOMBSTONES_SHARE
         return self.run.topic(1, {**self.SETTINGS, **({"delete.retention.ms": HOUR_MS} if self._retains_tombstones else {})})
 
     def new_key(self, number: int, chance: random.Random) -> str:

@@ -8,9 +8,10 @@ from typing import ClassVar
 
 from ordeal.defects.finding import Circumstance
 from ordeal.kafka import codec
+from ordeal.kafka.client import Partition
 from ordeal.kafka.error_codes import Error
 from ordeal.situations import disturbances
-from ordeal.situations.cluster import Cluster, Partition, only
+from ordeal.situations.cluster import Cluster, only
 from ordeal.situations.disturbances import REPLICAS
 from ordeal.situations.episode import TOPIC
 from ordeal.situations.outcomes import Overdue, Unsupported
@@ -23,6 +24,7 @@ PARTITIONS_MAX = 4
 UNTIERED = {"cleanup.policy": "delete"}  # so that the topic can be deleted
 HARMLESS = "delete.retention.ms"  # a setting without an effect on these topics
 OWN_SETTING = 1  # as a source in DescribeConfigs
+BY_ID_SHARE = 0.5  # of the deletions
 
 
 @dataclass
@@ -116,7 +118,7 @@ class TopicClients(LogClients):
             self._create(name, chance)
 
     def delete(self, name: str, chance: random.Random) -> None:
-        by_id = chance.random() < 0.5 and self.run.cluster.offers("DeleteTopics", DELETION_BY_ID)
+        by_id = chance.random() < BY_ID_SHARE and self.run.cluster.offers("DeleteTopics", DELETION_BY_ID)
         topic = self.topics.pop(name)
         self._deleted_settings.add((topic.name, topic.setting))
         self.run.delete_topic(topic.name, by_id)

@@ -5,11 +5,11 @@ import zlib
 from typing import Any
 
 from ordeal.kafka import codec
+from ordeal.kafka.client import Partition
 from ordeal.kafka.error_codes import Error
 from ordeal.kafka.versions import shown
 from ordeal.situations.clients.logs import FILLER, Batch, Log, complete_batches, delivered, offset_of
-from ordeal.situations.cluster import Partition
-from ordeal.situations.episode import Reply
+from ordeal.situations.replies import Reply
 from ordeal.situations.search.run import Run, View
 
 MAX_TIMESTAMP = -3  # as a timestamp of ListOffsets

@@ -6,20 +6,24 @@ from collections.abc import Mapping, Sequence
 from typing import ClassVar
 
 from ordeal.defects.finding import Circumstance
+from ordeal.kafka.client import Partition
 from ordeal.kafka.error_codes import Error
+from ordeal.kafka.routing import TRANSACTION_KEY, Coordinator
 from ordeal.situations.clients.groups import Group
 from ordeal.situations.clients.logs import Log
 from ordeal.situations.clients.producers import Transactional
-from ordeal.situations.cluster import Cluster, Partition, only
+from ordeal.situations.cluster import Cluster, only
 from ordeal.situations.disturbances import REPLICAS
-from ordeal.situations.episode import Coordinator
 from ordeal.situations.outcomes import NotReached
-from ordeal.situations.search.operations.base import COMPACTION, OF_TRANSACTION, RELOAD, delete_offset, fetch_offsets, offset_fields
+from ordeal.situations.search.operations.base import COMPACTION, RELOAD, delete_offset, fetch_offsets, offset_fields
 from ordeal.situations.search.operations.logs import DELETION, OF_LOGS, RETENTION, LogClients, Writer
 from ordeal.situations.search.operations.tracked_log import TrackedLog
 from ordeal.situations.search.run import EVENTUAL_FACTOR, Difference, Run, View
 
 TIMEOUTS_MS = (400_000, 600_000)  # longer than any run, and below Kafka's default limit
+COMMIT_SHARE = 0.6  # most transactions leave records for the later reads
+SAME_DECISION_SHARE = 0.6  # of the repeated EndTxn requests; the others contradict the first
+ZOMBIE_OFFSET_SHARE = 0.5  # of the fenced producers, which then also try to commit an offset
 
 
 class TransactionalWriter(Writer):
@@ -62,13 +66,13 @@ class TransactionClients(LogClients):
 
     def close(self) -> None:
         """An open transaction would hold back the readers and the compaction of its offsets partition."""
-        for coordinator in (one for one in self.coordinators if one.key_type == OF_TRANSACTION):
+        for coordinator in (one for one in self.coordinators if one.key_type == TRANSACTION_KEY):
             request = {"TransactionalId": coordinator.key, "TransactionTimeoutMs": TIMEOUTS_MS[0]}
             self.run.call(coordinator, "InitProducerId", request, "abort the last transaction")
         super().close()
 
     def _initialize(self, name: str, chance: random.Random) -> TransactionalWriter:
-        if (coordinator := Coordinator(f"{self.run.name}.{name}", OF_TRANSACTION)) not in self.coordinators:
+        if (coordinator := Coordinator(f"{self.run.name}.{name}", TRANSACTION_KEY)) not in self.coordinators:
             self.coordinators.append(coordinator)
             with self.run.uncompared():
                 self.await_leaders()
@@ -98,7 +102,7 @@ class TransactionClients(LogClients):
 
     def end(self, chance: random.Random) -> None:
         if writers := [one for one in self.transactional.values() if one.is_open]:
-            self._end(chance.choice(writers), commit=chance.random() < 0.6)
+            self._end(chance.choice(writers), commit=chance.random() < COMMIT_SHARE)
 
     def _end(self, writer: TransactionalWriter, commit: bool) -> None:
         writer.ended = writer.producer.zombie(), commit, [log for log in self.logs if writer.sent[log]]
@@ -126,7 +130,7 @@ class TransactionClients(LogClients):
     def abort_after_end(self, chance: random.Random) -> None:
         """With version 2, a producer may abort a transaction without partitions while the markers of its last one are written."""
         if self.run.transaction_version == 2 and (writers := [one for one in self.transactional.values() if one.is_open]):
-            writer, commit = chance.choice(writers), chance.random() < 0.6
+            writer, commit = chance.choice(writers), chance.random() < COMMIT_SHARE
             writer.producer.end(commit).ok()
             writer.producer.end(commit=False).ok()
             writer.ended = None
@@ -135,7 +139,7 @@ class TransactionClients(LogClients):
     def repeat_end(self, chance: random.Random) -> None:
         if (writer := self._existing(chance)) and writer.ended:
             late, commit, _ = writer.ended
-            late.zombie().end(commit if chance.random() < 0.6 else not commit)
+            late.zombie().end(commit if chance.random() < SAME_DECISION_SHARE else not commit)
 
     def write_after_end(self, chance: random.Random) -> None:
         if (writer := self._existing(chance)) and writer.ended and writer.ended[2]:
@@ -183,7 +187,7 @@ class TransactionClients(LogClients):
             return
         zombie = chance.choice([*self._zombies[-2:], self._zombies[-1]]).zombie()
         self.send_forbidden(chance.choice(self.logs), zombie.copy(), chance)
-        if chance.random() < 0.5:
+        if chance.random() < ZOMBIE_OFFSET_SHARE:
             self.expect_rejection("TxnOffsetCommit", zombie.stage(self.group, 1))
         self.expect_rejection("EndTxn", zombie.end(commit=True))
 

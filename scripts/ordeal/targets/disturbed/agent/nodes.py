@@ -19,6 +19,7 @@ from . import network
 SIGNAL_S, COMMAND_S = 10, 300
 CLEAN_CODES = (0, 128 + signal.SIGTERM)
 KILLED = "ignored SIGTERM or did not shut down within {:g} s, and was killed"
+POLL_S = 0.02  # it only reads local state
 
 
 class Failure(Exception):
@@ -43,7 +44,7 @@ def wait_for(condition: Callable[[], object], timeout_s: float, otherwise: str) 
     while not condition():
         if time.monotonic() > deadline:
             raise Failure(f"{otherwise} after {timeout_s:g} s")
-        time.sleep(0.02)
+        time.sleep(POLL_S)
 
 
 def exits(pid: int, timeout_s: float) -> bool:
