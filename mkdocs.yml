@@ -109,6 +109,7 @@ nav:
       - internals/broker-design.md
       - internals/checker.md
       - internals/nemesis.md
+      - internals/situations.md
       - internals/test-broker.md
       - internals/formats.md
       - internals/contributing.md

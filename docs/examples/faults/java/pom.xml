@@ -13,7 +13,7 @@
   <dependencies>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId><version>4.1.1</version></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><version>5.14.5</version></dependency>
-    <dependency><groupId>ordeal</groupId><artifactId>ordeal-junit</artifactId><version>0.3.0</version><scope>test</scope></dependency>
+    <dependency><groupId>ordeal</groupId><artifactId>ordeal-junit</artifactId><version>0.4.0</version><scope>test</scope></dependency>
   </dependencies>
   <build>
     <testSourceDirectory>.</testSourceDirectory>
