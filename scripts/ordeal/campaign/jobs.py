@@ -7,6 +7,7 @@ import time
 from collections.abc import Callable, Collection
 from copy import deepcopy
 from pathlib import Path
+from typing import cast
 
 from ordeal import runs
 from ordeal.campaign.entries import Entry
@@ -59,7 +60,7 @@ def _run_trial(name: str, spec: Spec, measure: Callable[[Trial], Entry] | None, 
     spec = dataclasses.replace(deepcopy(spec), out=str(runs.vacate(site.out / name, site.keep)) if name else None)
     if site.is_shared and spec.app and not spec.app.get("copies"):
         spec.app["copies"] = 1
-    row: Entry = {"folder": spec.out or ""}
+    row: Entry = {"folder": cast(str, spec.out)}  # it stays null in the JSON if a listed trial cannot be set up
 
     def run() -> None:
         trial = make(spec, site.terminal)
