@@ -9,7 +9,7 @@ from typing import Any
 from ordeal.errors import OrdealError
 from ordeal.kafka import codec
 from ordeal.kafka.admin import Dial, Endpoint
-from ordeal.kafka.client import Client
+from ordeal.kafka.client import Client, rows_by_topic
 from ordeal.kafka.error_codes import RETRIABLE
 from ordeal.kafka.routing import Router
 
@@ -35,10 +35,7 @@ def name_of(partition: Partition) -> str:
 
 
 def by_topic(partitions: Iterable[Partition]) -> dict[str, list[int]]:
-    topics: dict[str, list[int]] = {}
-    for topic, number in sorted(partitions):
-        topics.setdefault(topic, []).append(number)
-    return topics
+    return rows_by_topic((partition, partition[1]) for partition in sorted(partitions))
 
 
 def by_request(partitions: Iterable[Partition]) -> Iterator[dict[str, list[int]]]:
@@ -59,7 +56,8 @@ class Cluster:
 
     def _request(self, name: str, version: int, request: codec.Values, broker: int | None = None) -> codec.Values:
         """Sends a request to the given broker, or to any broker that responds. The caller checks the errors of its parts."""
-        response = Router(self._client).request(broker, name, request, version, self._retry_s, lambda whole: whole.get("ErrorCode", 0))
+        router = Router(self._client)
+        response = router.request(broker, name, request, version, self._retry_s, lambda whole: whole.get("ErrorCode") not in RETRIABLE)
         if code := response.get("ErrorCode"):
             raise OrdealError(f"{name}{'' if code in RETRIABLE else ' was rejected'}: {error_message(response)}")
         return response

@@ -1,7 +1,6 @@
 """The faults of TLS, OAuth, ACLs and quotas. The workload then logs in as a user of its own, who is not a super user."""
 
 import contextlib
-import itertools
 import socket
 import threading
 import time
@@ -13,6 +12,9 @@ from ordeal.credentials import Credentials
 from ordeal.errors import OrdealError
 from ordeal.injection.delegate import Fault, Injector, Missed, Superseded, in_parallel
 from ordeal.kafka import admin, codec
+from ordeal.kafka.client import Client
+from ordeal.kafka.error_codes import first_error
+from ordeal.kafka.routing import Router
 from ordeal.kafka.security import AUTHORIZER, LoginFailed
 from ordeal.testbed import dialer_process
 from ordeal.testbed.nemesis import Nemesis
@@ -171,19 +173,12 @@ class SecurityFaults(Injector):
         return admin.call(at, api, version, request, PROBE_S, dial)
 
     def _change(self, api: str, request: codec.Values, results: str, limit_s: float) -> None:
-        """Sends an idempotent request to one broker after another, until the cluster accepts it."""
-        deadline = time.monotonic() + limit_s
-        for at in itertools.cycle(self._brokers.values()):
-            try:
-                found = self._call(at, api, 1, request, self._dial_as_admin)[results]
-                cause = next((row["ErrorMessage"] or f"error {row['ErrorCode']}" for row in found if row["ErrorCode"]), "")
-            except OrdealError as error:
-                cause = error.message
-            if not cause:
-                return
-            if time.monotonic() > deadline:
-                raise OrdealError(f"{api} was not accepted within {limit_s:g} s: {cause}")
-            time.sleep(RETRY_S)
+        """The request is idempotent, so it is repeated after any error."""
+        with contextlib.closing(Client(self._brokers, self._dial_as_admin, PROBE_S)) as client:
+            response = Router(client).request(None, api, request, 1, limit_s, lambda response: not first_error(response))
+        if code := first_error(response):
+            cause = next((row["ErrorMessage"] for row in response.get(results, [response]) if row.get("ErrorMessage")), f"error {code}")
+            raise OrdealError(f"{api} was not accepted within {limit_s:g} s: {cause}")
 
     def _await(self, probe: Probe, effect: str, limit_s: float, enough: Callable[[Collection[bool]], bool] = all) -> str:
         """Waits until the probe succeeds on enough of the brokers that respond, and returns the evidence."""

@@ -6,8 +6,8 @@ import socket
 import threading
 import time
 from collections import Counter, defaultdict
-from collections.abc import Iterator, Mapping, Sequence
-from typing import NamedTuple, Self
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import NamedTuple, Self, TypeVar
 
 from ordeal.errors import OrdealError
 from ordeal.kafka import admin, codec, schema
@@ -17,6 +17,7 @@ from ordeal.kafka.error_codes import Error
 from ordeal.kafka.primitives import Malformed
 from ordeal.kafka.security import LoginFailed
 
+Row = TypeVar("Row")
 TIMEOUT_S = 20  # longer than any pause, so that a request is almost never left in flight
 METADATA_AGE_S = 0.03  # threads that poll the same topic share one request in this time
 NO_TOPIC_ID = "A" * 22
@@ -31,6 +32,14 @@ class Partition(NamedTuple):
 
     def __str__(self) -> str:
         return f"{self.topic}/{self.number}"
+
+
+def rows_by_topic(rows: Iterable[tuple[tuple[str, int], Row]]) -> dict[str, list[Row]]:
+    """Groups a row per partition as requests list them."""
+    topics: dict[str, list[Row]] = {}
+    for (topic, _), row in rows:
+        topics.setdefault(topic, []).append(row)
+    return topics
 
 
 class Roles(NamedTuple):
@@ -64,16 +73,17 @@ class Client:
 
     @classmethod
     def of_bootstrap(cls, servers: Sequence[Endpoint], dial: Dial, timeout_s: float = TIMEOUT_S) -> Self:
-        """The servers get ids below -1, which means no broker. `add_brokers` adds the brokers that they list."""
+        """The node ids of bootstrap servers are unknown, so they are numbered below -1. Call `add_brokers` with their metadata."""
         return cls(dict(enumerate(servers, start=-1 - len(servers))), dial, timeout_s)
 
     def add_brokers(self, metadata: codec.Values) -> None:
-        """One broker goes on getting the requests for the controller, so that the metadata that it returns does not go back in time."""
+        """Requests for the controller keep going to one broker while it is listed, because another one may have older metadata."""
         listed = {row["NodeId"]: (row["Host"], row["Port"]) for row in metadata["Brokers"]}
-        self.brokers = {**self.brokers, **listed}
-        self.nodes = sorted(self.brokers)
-        if listed and self._controller not in listed:
-            self._controller = min(listed)
+        with self._lock:
+            self.brokers = {**self.brokers, **listed}
+            self.nodes = sorted(self.brokers)
+            if listed and self._controller not in listed:
+                self._controller = min(listed)
 
     def negotiate(self) -> None:
         """Reads the API versions of the first broker. Until then, each request must name its version."""
@@ -87,13 +97,17 @@ class Client:
     @contextlib.contextmanager
     def avoiding(self, *absent: int) -> Iterator[None]:
         """Meanwhile, these brokers get only the requests that name them."""
-        self._absences += Counter(absent)
-        self.absent = frozenset(self._absences)
+        self._count_absences(absent, 1)
         try:
             yield
         finally:
-            self._absences -= Counter(absent)
-            self.absent = frozenset(self._absences)
+            self._count_absences(absent, -1)
+
+    def _count_absences(self, nodes: Iterable[int], change: int) -> None:
+        with self._lock:
+            for node in nodes:
+                self._absences[node] += change
+            self.absent = frozenset(+self._absences)
 
     def advertised_version(self, name: str) -> int:
         api = schema.find(name)

@@ -20,6 +20,10 @@ class Coordinator(NamedTuple):
 Destination = Partition | Coordinator | int | None  # a number is that broker, and None is the controller
 
 
+def _is_not_retriable(response: Values) -> bool:
+    return first_error(response) not in RETRIABLE
+
+
 class Router:
     """It remembers coordinators, so clients that must not learn of a failover from each other each have their own."""
 
@@ -63,9 +67,9 @@ class Router:
         request: Values,
         version: int | None = None,
         retry_s: float = 0,
-        error_of: Callable[[Values], int] = first_error,
+        is_final: Callable[[Values], bool] = _is_not_retriable,
     ) -> Values:
-        """Returns the first response without a retriable error, or the last one after `retry_s`.
+        """Returns the first final response, or the last one after `retry_s`. Each attempt looks up its broker again.
 
         If the controller fails, the other brokers get the request, because they forward it or have taken over.
         """
@@ -80,7 +84,7 @@ class Router:
                     response = client.call(self.node_of(destination, refresh=True), api, request, version)
                 except RequestError as error:
                     response = {"ErrorCode": Error.REQUEST_TIMED_OUT, "ErrorMessage": error.message}
-                if error_of(response) not in RETRIABLE:
+                if is_final(response):
                     return response
             if time.monotonic() >= deadline:
                 return response

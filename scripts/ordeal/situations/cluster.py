@@ -2,13 +2,12 @@
 
 import contextlib
 import threading
-from collections import Counter, defaultdict
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from typing import Any
+from collections import Counter
+from collections.abc import Callable, Iterator, Mapping, Sequence
 
 from ordeal.kafka import codec, schema
 from ordeal.kafka.admin import Dial, Endpoint
-from ordeal.kafka.client import TIMEOUT_S, Client, Partition, RequestError
+from ordeal.kafka.client import TIMEOUT_S, Client, Partition, RequestError, rows_by_topic
 from ordeal.pace import Pace
 from ordeal.situations.outcomes import NotReached, NoValidResponse, Refused, Unsupported
 from ordeal.situations.progress import Activity, FaultStatus
@@ -151,7 +150,7 @@ class Cluster(Client):
     def reassign(self, replicas: Mapping[Partition, Sequence[int] | None]) -> None:
         """None cancels a reassignment. The metadata shows whether a request has taken effect."""
         assert all(at.topic.startswith(self.guest_prefix) for at in replicas)
-        rows = _by_topic((at, {"PartitionIndex": at.number, "Replicas": nodes and list(nodes)}) for at, nodes in replicas.items())
+        rows = rows_by_topic((at, {"PartitionIndex": at.number, "Replicas": nodes and list(nodes)}) for at, nodes in replicas.items())
         topics = [{"Name": topic, "Partitions": partitions} for topic, partitions in rows.items()]
         self.call(self.controller(), "AlterPartitionReassignments", {"TimeoutMs": self._admin_timeout_ms(), "Topics": topics})
 
@@ -164,7 +163,7 @@ class Cluster(Client):
             in_sync = {at: order for at, order in orders.items() if len(order) == len(roles[at].isr)}
             return zookeeper.elect({**in_sync, **dict.fromkeys(in_order)})
         self.reassign(orders)
-        topics = [{"Topic": topic, "Partitions": numbers} for topic, numbers in _by_topic((at, at.number) for at in leaders).items()]
+        topics = [{"Topic": topic, "Partitions": numbers} for topic, numbers in rows_by_topic((at, at.number) for at in leaders).items()]
         self.call(self.controller(), "ElectLeaders", {"TimeoutMs": self._admin_timeout_ms(), "TopicPartitions": topics})
 
     def elect_preferred(self) -> None:
@@ -182,10 +181,3 @@ def only(response: codec.Values, *lists: str) -> codec.Values:
             raise Refused(f"a response has no {name}, although one was requested")
         response = response[name][0]
     return response
-
-
-def _by_topic(rows: Iterable[tuple[Partition, Any]]) -> dict[str, list[Any]]:
-    found = defaultdict(list)
-    for at, row in rows:
-        found[at.topic].append(row)
-    return found

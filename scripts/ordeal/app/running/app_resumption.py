@@ -12,7 +12,7 @@ from ordeal.app.running.app_processes import READ_S, AppProcesses
 from ordeal.credentials import Credentials, secured
 from ordeal.errors import OrdealError
 from ordeal.kafka import admin
-from ordeal.kafka.client import Client
+from ordeal.kafka.client import Client, rows_by_topic
 from ordeal.kafka.error_codes import first_error, name_of
 from ordeal.kafka.routing import Coordinator, Router
 from ordeal.tail import Tail
@@ -80,9 +80,7 @@ def _latest_offsets(logs: Logs, group: str) -> dict[Partition, int]:
 
 
 def _commit(group: str, offsets: dict[Partition, int], bootstrap: str, dial: admin.Dial) -> None:
-    topics: dict[str, list[dict[str, int]]] = {}
-    for (topic, partition), offset in offsets.items():
-        topics.setdefault(topic, []).append({"PartitionIndex": partition, "CommittedOffset": offset})
+    topics = rows_by_topic((at, {"PartitionIndex": at[1], "CommittedOffset": offset}) for at, offset in offsets.items())
     request = {"GroupId": group, "Topics": [{"Name": name, "Partitions": partitions} for name, partitions in topics.items()]}
     with contextlib.closing(Client(admin.discover_brokers(admin.endpoints(bootstrap), dial), dial)) as client:
         client.negotiate()
