@@ -136,6 +136,7 @@ class Log:
     def fill(self) -> int:
         """Appends a record that reads ignore, and returns its offset."""
         end, offset = self.end, offset_of(self.produce(batch_of({FILLER: ""})))
+        # With acks=all and clean elections, every leader has all acknowledged records.
         require(offset >= end, "inconsistent-offsets", f"{self.at} assigned offset {offset} after it had acknowledged {end - 1}")
         return offset
 

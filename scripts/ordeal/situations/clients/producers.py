@@ -27,6 +27,7 @@ class Producer:
             coordinator, "InitProducerId", request, f"initialize {coordinator.key if coordinator else 'a producer'}"
         ).ok()
         self.id, self.epoch = response["ProducerId"], response["ProducerEpoch"]
+        # Producers that share an id would be deduplicated against each other. Only one transactional id gets the same id again.
         owner = coordinator or object()
         is_unique = episode.cluster.activity.producer_ids.setdefault(self.id, owner) == owner
         if not is_unique and episode.cluster.is_foreign:  # otherwise one restart would end every later episode
@@ -56,6 +57,7 @@ class Producer:
         """Sends a batch that is next in sequence."""
         batch = batch or self.batch(log)
         reply = self.send(log, batch)
+        # The previous batch was acknowledged by all in-sync replicas, so every leader expects this sequence number.
         require(reply.error != Error.OUT_OF_ORDER_SEQUENCE_NUMBER, "broken-sequence", f"a batch in sequence was rejected ({reply})")
         reply.ok()
         return batch

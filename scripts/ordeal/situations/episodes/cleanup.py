@@ -14,6 +14,7 @@ ROLL_S = 0.12  # longer than segment.ms
 
 def _expect_marker(log: Log, write: Write) -> None:
     """The log has one committed transaction. Without its marker, a replica that rebuilds its state would take it for open."""
+    # The marker may go only after all records of its transaction, and one of them is still the last value of its key.
     has_marker = any(not marker.is_abort for marker in Scan(log.scan()).markers)
     require(has_marker, "hanging-transaction", f"compaction has removed a commit marker from {log.at}, but not its record {write}")
 
@@ -87,6 +88,7 @@ def uncommitted_overwrite(episode: Episode) -> None:
         fetched = log.fetch(end - 1, 1)
         if fetched["HighWatermark"] == end and not any(delivered(fetched)):
             text = f"compaction has removed offset {end - 1} of {log.at}, although no later record is committed"
+            # Only a later record replaces this one. If the end offset has not moved since before the fetch, none was committed.
             require(log.list_offset(LATEST) != end, LOST, text, Circumstance.UNCOMMITTED_OVERWRITE, end - 1)
     reached_if(was_ahead, "replication kept up with the writes")
 

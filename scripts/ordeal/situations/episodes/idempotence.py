@@ -17,6 +17,7 @@ def _retry(log: Log, batch: Batch, offset: int, has_failed: Callable[[], bool] =
     reply = log.produce(batch)
     text = f"the retry of the batch at offset {offset} was rejected, so a client would write it again in a new epoch ({reply})"
     circumstance = Circumstance.EARLIER_BATCH_REJECTED if has_failed() else Circumstance.NONE
+    # The batch was acknowledged and is among its producer's last five, which a partition must recognize (KIP-98, KAFKA-5494).
     require(reply.error != Error.OUT_OF_ORDER_SEQUENCE_NUMBER, "duplicate", text, circumstance)
     if reply.error != Error.DUPLICATE_SEQUENCE_NUMBER:
         again = offset_of(reply)
@@ -64,6 +65,7 @@ def overtaken_batch(episode: Episode) -> None:
     (log,), producer = logs(episode), Producer(episode)
     first, second, third = producer.write(log), producer.batch(log), producer.batch(log)
     episode.vary(log.at)
+    # The second batch has not been sent, so no late request can have filled the gap.
     require(log.produce(third).rejected(), "broken-sequence", f"{log.at} accepted a batch although the one before it is missing")
     log.expect(keys_of(first, producer.write(log, second), producer.write(log, third)))
 
@@ -81,6 +83,7 @@ def overtaken_first_batch(episode: Episode) -> None:
     rejected = log.produce(second, attempts=10, node=followers[0]).rejected()
     if has_failed():  # a producer that loses its connection begins again with the first batch
         raise NotReached("a broker failed in between")
+    # The only attempt to write the first batch was rejected, so the log cannot have it.
     text = f"{log.at} accepted a new producer's second batch before its first"
     require(rejected, "nonmonotonic-send", text, Circumstance.FIRST_BATCH_OVERTAKEN)
     log.expect(keys_of(producer.write(log, first), producer.write(log, second)))
@@ -92,9 +95,11 @@ def new_producer_epoch(episode: Episode) -> None:
     first, abandoned = producer.write(log), producer.batch(log)
     producer.bump_epoch()
     second, third = producer.batch(log), producer.batch(log)
+    # An epoch begins with the sequence number 0, which has not been sent.
     require(log.produce(third).rejected(), "broken-sequence", f"{log.at} accepted the second batch of an epoch before its first")
     producer.write(log, second)
     episode.vary(log.at)
+    # A write in the new epoch was acknowledged by all in-sync replicas, so every later leader knows that epoch.
     require(log.produce(abandoned).rejected(), "zombie-write", f"{log.at} accepted a batch of an earlier producer epoch")
     log.expect(keys_of(first, second, producer.write(log, third)))
 
@@ -120,6 +125,7 @@ def rejected_batch(episode: Episode) -> None:
     """A batch is corrupted in transit or is too large, and the producer uses its sequence numbers again."""
     (log,), producer = logs(episode, settings={"max.message.bytes": MESSAGE_MAX_BYTES}), Producer(episode)
     first, second, third = producer.write(log), producer.batch(log), producer.batch(log)
+    # This batch has not been sent intact, so the broker cannot take it for a duplicate.
     require(log.produce(second | {"Crc": 1}).rejected(), "corrupt-value", f"{log.at} accepted a batch with a wrong checksum")
     producer.write(log, second)
     large = {"Key": "large", "Value": episode.random.randbytes(2 * MESSAGE_MAX_BYTES).hex()}  # even when it is compressed
@@ -140,6 +146,7 @@ def retry_after_deletion(episode: Episode) -> None:
     again = offset_of(log.produce(batch))
     if has_failed() or episode.rebuilt_replicas:  # a replica that restarts or catches up knows only the remaining records
         raise NotReached("a broker failed in between, or a replica was rebuilt")
+    # Since KIP-360, a replica that had the batch keeps its producer's state until that expires.
     require(again == offset, "duplicate", f"the retry of the deleted batch at offset {offset} of {log.at} got the offset {again}")
 
 

@@ -14,6 +14,7 @@ EVICTED_SHARE = 0.5  # of the stale members; the others have only missed a rebal
 
 
 def _is_fenced(group: Group, stale: Member, partition: int = TESTED) -> None:
+    # The coordinator has confirmed a later generation, instance or owner of the partition, which it persists before it responds.
     text = f"group {group.coordinator.key} accepted a commit from the fenced member {stale.name} of epoch {stale.epoch}"
     require(group.commit(3, stale, partition).rejected(), "fenced-commit", text)
 
@@ -48,6 +49,7 @@ def _settle(episode: Episode, *members: ClassicMember | ConsumerMember) -> None:
 
 
 def _are_disjoint(member: ConsumerMember, other: ConsumerMember) -> None:
+    # A partition gets a new owner only when the old one has reported its revocation, or is no longer a member (KIP-848).
     if shared := sorted(member.owned & other.owned):
         other.heartbeat().ok()  # its session may have expired
         raise Violation("double-ownership", f"member {member.name} got the partitions {shared}, which {other.name} has not revoked")
@@ -73,6 +75,7 @@ def fenced_member_in_transaction(episode: Episode) -> None:
     stale, current = _stale_member(episode, group := Group(episode), evicted=episode.random.random() < EVICTED_SHARE)
     reply = Transactional(episode).stage(group, 3, stale)
     Transactional(episode)
+    # The later generation has committed an offset, and this request names the earlier one (KIP-447).
     require(reply.rejected(), "fenced-commit", f"group {episode.name} staged an offset for a member of an earlier generation")
     group.expect(7, current)
 
@@ -151,6 +154,7 @@ def static_member_returns(episode: Episode) -> None:
     for name in "bc":
         new = ConsumerMember(group, name, "instance")
         reply = new.heartbeat()
+        # The previous owner of the id is a classic member or has left. After a retry, the first attempt may have taken the id.
         if reply.error == Error.UNRELEASED_INSTANCE_ID and not reply.retried:
             raise Violation("stalled", f"member {name} cannot take the instance id of a member that has stopped ({reply})")
         reply.ok()

@@ -42,6 +42,7 @@ def commit_in_flight(episode: Episode) -> None:
         episode.failover(group.coordinator, at_once=True)
         known = known if commit.result().error else offset
         found = group.committed()
+        # `known` was acknowledged or returned by a fetch, and no later commit has a lower offset.
         require(found >= known, REGRESSION, f"the offset of group {episode.name} went back from {known} to {found}")
         known = found
     reached_if(was_in_flight, "each commit had ended before the fetch")
@@ -69,6 +70,7 @@ def fetch_before_marker(episode: Episode) -> None:
         before = group.fetch(stable=True, attempts=1)
         producer.end(True).ok()
         for reply in (before, group.fetch(stable=True)):
+            # Only the coordinator that has staged the offset must know it, and has to withhold the old one until the marker (KIP-447).
             if not reply.error and reply.node == staged.node:
                 found = committed_offset(reply)
                 require(found == offset, REGRESSION, f"the offset {found} was returned as stable, but a transaction commits {offset}")

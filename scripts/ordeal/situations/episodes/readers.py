@@ -16,6 +16,7 @@ def _require_fenced(response: codec.Values, log: Log, old: Roles, reader: str, c
     served = [one for topic in response.get("Responses", ()) for row in topic["Partitions"] for one in complete_batches(row)]
     newest = max((batch["PartitionLeaderEpoch"] for batch in served), default=-1)
     text = f"n{old.leader} served records of leader epoch {newest} to a fetch of {log.at} in epoch {old.epoch}"
+    # Even a stale broker knows the epoch of a record that it serves, so it must fence an older one (KIP-320).
     require(not newest > old.epoch >= 0, "unfenced-fetch", f"{text}, so the {reader} cannot detect a truncation", circumstance)
 
 
@@ -77,6 +78,7 @@ def _expect_ends(episode: Episode, log: Log, ends: Mapping[int, int], is_compact
         text = f"leader epoch {epoch} of {log.at} ends at offset {end}, but n{reply.node} returned {found}"
         if is_compacted and end < found <= next((one.offset for one in delivered(log.fetch(end)) if one.offset >= end), end):
             raise Violation("wrong-lookup", text, Circumstance.END_IN_COMPACTED_EPOCH)
+        # Only this episode writes the log, and a later epoch has an acknowledged record, so the end of this one is final.
         require(found == end, "wrong-lookup", text)
     reached_if(len(ends) > 1, "all records have one leader epoch")
 
@@ -126,6 +128,7 @@ def lookup_by_time(episode: Episode) -> None:
         found, first = log.list_offset(wanted), min(offset for offset, time in times.items() if time >= wanted)
         if found < 0:
             raise NotReached("a new leader did not serve an acknowledged record yet")
+        # This episode has written all records with such timestamps, and each was acknowledged.
         require(found == first, "wrong-lookup", f"the first record of {log.at} from time {wanted} has the offset {first}, not {found}")
 
 

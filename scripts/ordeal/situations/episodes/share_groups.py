@@ -111,6 +111,7 @@ def late_share_state(episode: Episode) -> None:
     node, loaded = group.read_state(cluster.roles(group.log.at).epoch)
     text = f"a deposed leader of {group.log.at} can still settle records, which its successor would deliver again"
     reply = group.write_state(node, loaded | {"LeaderEpoch": state["LeaderEpoch"]})
+    # The coordinator has served a read in the later leader epoch, which fences the earlier one (KAFKA-17796).
     require(reply.error, "delivered-after-ack", text)
     group.write()
     group.drain()

@@ -39,6 +39,7 @@ def _recreate(episode: Episode, node: int) -> tuple[Log, list[str]]:
     log, producer = Log(episode, at), Producer(episode)
     written = producer.write(log, producer.batch(log, {"new": ""}))
     episode.until(lambda: cluster.metadata(node, name), Overdue("a broker did not learn of the new topic"))
+    # The deletion was sent once, and has ended. This broker has listed the new topic, so it is not merely behind.
     if deletion.result().error != Error.NETWORK_EXCEPTION:
         require(cluster.lists(node, name) is not False, "lost-write", f"one request has deleted both {name} and its successor")
     log.start = 0

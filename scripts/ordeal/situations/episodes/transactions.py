@@ -36,6 +36,7 @@ def _end(episode: Episode, producer: Transactional, written: Mapping[Log, Sequen
 def _fetch_without(log: Log, offset: int, hidden: Sequence[str], **fields: int) -> None:
     """`hidden` may grow while the fetch waits."""
     leaked = [record.key for record in delivered(log.fetch(offset, **fields)) if record.key in hidden]
+    # No commit of these records has been requested, so not even a stale replica may deliver them.
     require(not leaked, DIRTY_READ, f"a read_committed fetch of {log.at} delivered {', '.join(leaked)}, which were not committed")
 
 
@@ -96,6 +97,7 @@ def fenced_producer(episode: Episode) -> None:
     zombie, new = old.zombie(), Transactional(episode)
     keys = keys_of(new.write(first)) if episode.random.random() < EITHER else []
     episode.vary(new.coordinator, first.at)
+    # InitProducerId has returned, so the old epoch is fenced and the markers of its transaction are written.
     for log in (first, second):
         require(zombie.send(log, zombie.batch(log)).rejected(), "zombie-write", f"{log.at} accepted a write of a fenced producer")
     require(zombie.end(True).rejected(), "zombie-write", "a fenced producer committed its transaction")
@@ -118,6 +120,7 @@ def timed_out_transaction(episode: Episode) -> None:
     _expect({first: []})
     zombie = producer.zombie()
     zombie.send(second, zombie.batch(second))
+    # A reader has passed the first records without getting them, so the transaction has been aborted.
     require(zombie.end(True).rejected(), "torn-transaction", "a transaction was committed after a timeout had aborted its first records")
     Transactional(episode)
     _expect({second: []})
@@ -190,6 +193,7 @@ def retried_commit(episode: Episode) -> None:
     producer.end(True).ok()
     episode.vary(producer.coordinator)
     reply = retrying.end(True)
+    # The commit was acknowledged. Fencing leaves the outcome open to a client, but these errors claim that it was an abort.
     failed = reply.error in (Error.INVALID_TXN_STATE, Error.TRANSACTION_ABORTABLE)
     require(not failed, DIRTY_READ, f"a committed transaction was reported as failed ({reply})")
     require(aborting.end(False).rejected(), DIRTY_READ, "a committed transaction was reported as aborted")
@@ -204,6 +208,7 @@ def late_write(episode: Episode) -> None:
     producer.end(False).ok()
     _expect({log: []})
     episode.vary(log.at, producer.coordinator)
+    # A reader has passed the abort marker, and the producer has begun no other transaction (KIP-890).
     text = f"{log.at} accepted a write after its transaction had ended, and no marker will follow it"
     require(late.send(log, late.batch(log)).rejected(), "hanging-transaction", text, Circumstance.WRITE_AFTER_MARKER)
 
@@ -229,6 +234,7 @@ def write_races_abort(episode: Episode) -> None:
         producer.end(False).ok()
         if not (reply := sent.result()).error:
             own = [one for one in complete_batches(second.fetch(second.start, IsolationLevel=0)) if one["ProducerId"] == racing.id]
+            # Either order is correct for racing requests. Only the log shows a write after the marker, which no other marker ends.
             has_ended = any(keys_of(one) == [ABORT_MARKER] and one["BaseOffset"] < offset_of(reply) for one in own)
             require(not has_ended, "hanging-transaction", f"{second.at} appended a write after the abort marker of its transaction")
     _expect({first: [], second: []})

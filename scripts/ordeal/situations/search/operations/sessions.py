@@ -146,4 +146,5 @@ class SessionClients(TransactionClients):
             passed_over = Counter({log: passed_over[log] + 1 for log in due})
             for log, count in passed_over.items():
                 text = f"{log.at} has records, but other partitions of its fetch session have filled {count} responses in a row"
+                # A session moves a partition that it has served to the end of its order (KIP-227), so each is due within one turn.
                 require(count <= len(logs), "starved-partition", text)
