@@ -32,7 +32,7 @@ class Violation(TypedDict, total=False):
     trace: list[dict[str, Any]]
     from_ns: int
     to_ns: int
-    faults: list[int]
+    faults: list[str]  # their ids
     stalls: list[dict[str, Any]]
     staged_by: list[str]
     step: str | None
@@ -40,6 +40,10 @@ class Violation(TypedDict, total=False):
     steps: list[str]
     needs: list[str]
     defect: str | None
+    confirmed: bool  # its step has shown it again on a new cluster
+    cause: str | None
+    inputs: list[int]
+    copy: str
 
 
 class Situation(TypedDict):
@@ -50,6 +54,33 @@ class Situation(TypedDict):
     why: str
     status: Literal["held", "not-reached"] | Status
     unsupported: NotRequired[bool]
+
+
+class AppStep(TypedDict):
+    name: str
+    description: str
+    reached: int
+    violated: bool
+    outcome: str
+    duration_s: float
+    copy: NotRequired[str]
+
+
+class AppCounts(TypedDict):
+    inputs: int
+    outputs: int
+    outputs_aborted: int
+    commits: int
+    lost: int
+    doubled: int
+    reordered: int
+    ends: int  # unexpected exits of instances
+    copies: int
+    faults: int
+    faults_at_work: int
+    recovery_s: float | None
+    promise: str | None
+    kept: list[str]  # the guarantees that it has upheld
 
 
 class Advice(TypedDict):
@@ -71,6 +102,8 @@ class Verdict(TypedDict, total=False):
     properties: Required[list[Property]]
     violations: Required[list[Violation]]
     missing_evidence: list[str]  # the checker passes it to the harness, which removes it
+    counts: dict[str, Any]  # `app` has the AppCounts
+    app_steps: list[AppStep]
     findings: list[dict[str, Any]]
     situations: list[Situation]
     choices: Coverage

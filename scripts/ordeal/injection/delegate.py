@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Any, TypeVar
 
 from ordeal.errors import OrdealError
+from ordeal.testbed.events import NemesisEvent
 from ordeal.testbed.nemesis import Nemesis
 
 Item = TypeVar("Item")
@@ -106,7 +107,7 @@ class Delegate:
         self.failures: list[str] = []  # a trial with one of these does not pass
         self._error: Exception | None = None
 
-    def on_event(self, event: dict[str, Any]) -> None:
+    def on_event(self, event: NemesisEvent) -> None:
         """Returns at once, because it runs on the thread that reads from the nemesis."""
         if event.get("event") == "delegate":
             resolved = event["resolution"]

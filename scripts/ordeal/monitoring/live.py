@@ -86,7 +86,7 @@ class Live:
                 f"{self.total('fail'):,} failed")
 
     def below(self, now: float) -> str:
-        faults = ", ".join(f"{words} ({now - since:.0f} s)" for words, since in self.faults.values()) or "no fault"
+        faults = ", ".join(f"{words} ({max(0, now - since):.0f} s)" for words, since in self.faults.values()) or "no fault"
         shown = sorted(p for p in self.partitions.items() if not str(p[0][0]).startswith(("__", *PREFIXES)))
         leaders = " · ".join(f"{t}/{p} n{at.leader} e{at.epoch}" for (t, p), at in shown[:LEADERS_SHOWN])
         full = sum(1 for _, at in shown if at.isr >= self.replicas)

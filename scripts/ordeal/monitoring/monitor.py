@@ -1,9 +1,9 @@
 """Follows a running trial: the events of the nemesis, the output of the clients and the traces of the brokers."""
 
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from pathlib import Path
-from typing import Any, Protocol
+from typing import Any, Protocol, cast
 
 from ordeal import layout, paths
 from ordeal.config.addresses import LOOPBACK
@@ -13,13 +13,14 @@ from ordeal.monitoring.live import Live
 from ordeal.tail import Tail, last_lines
 from ordeal.targets.base import Target
 from ordeal.terminal import Terminal, seconds
+from ordeal.testbed.events import NemesisEvent
 from ordeal.testbed.nemesis import Nemesis, Pending, exit_words
 
 POLL_S = 0.05
 
 
 class Observer(Protocol):
-    def event(self, event: dict[str, Any]) -> None: ...
+    def event(self, event: NemesisEvent) -> None: ...
 
     def tick(self) -> None: ...
 
@@ -75,8 +76,9 @@ class Monitor:
         assert self._delegate
         self._delegate.check()
         now = time.monotonic()
-        for event in self.nemesis.events():
-            self.live.fault(event, now)
+        for row in self.nemesis.events():
+            self.live.fault(row, now)
+            event = cast(NemesisEvent, row)
             self._note_exit(event)
             for observer in self.observers:
                 observer.event(event)
@@ -115,10 +117,10 @@ class Monitor:
             self.wait_for(pending.done, timeout, phase, text)
         return pending.wait(1)
 
-    def _note_exit(self, event: dict[str, Any]) -> None:
+    def _note_exit(self, event: NemesisEvent) -> None:
         kind, name = event.get("event"), event.get("id", "?")
         if kind == "node.exit" and not event.get("expected"):
-            self.crashes.append(f"broker {name} exited unexpectedly with {exit_words(event)}")
+            self.crashes.append(f"broker {name} exited unexpectedly with {exit_words(dict(event))}")
             log = self._target.log(self._directory, int(name[1:]))
             self._terminal.line(f"  {'crash'.ljust(9)} {self.crashes[-1]}: {paths.shown(log)}")
         if kind == "client.exit" and name in self._client_hosts:
@@ -127,8 +129,8 @@ class Monitor:
                 raise client_failed(f"client {name}", event, layout.client_file(self._directory, name, "err.log"))
 
 
-def client_failed(who: str, event: dict[str, Any], log: Path) -> OrdealError:
+def client_failed(who: str, event: Mapping[str, Any], log: Path) -> OrdealError:
     output = Tail(log.with_name(log.name.replace("err", "out", 1))).read()
     errors = [row.get("text", "") for row in output if row.get("event") == "error"]
-    message = f"{who} exited with {exit_words(event)}, so the history is incomplete"
+    message = f"{who} exited with {exit_words(dict(event))}, so the history is incomplete"
     return OrdealError(message, f"its log: {paths.shown(log)}", HARNESS, "\n".join([last_lines(log), *errors]).strip())

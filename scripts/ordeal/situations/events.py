@@ -31,7 +31,7 @@ class Details(TypedDict, total=False):
 
 class Event(Details, total=False):
     event: Required[Kind]
-    t: Required[int]
+    t: Required[int]  # every line has it, and `REQUIRED` validates it for the kinds whose time is read
 
 
 REQUIRED: dict[Kind, dict[str, type]] = {
@@ -40,8 +40,8 @@ REQUIRED: dict[Kind, dict[str, type]] = {
     "offered": {"choices": dict},
     "compared": {"cases": int},
     "difference": {"situation": str, "text": str, "steps": list},
-    "step": {"name": str},
-    "failing": {"name": str},
+    "step": {"name": str, "t": int},
+    "failing": {"name": str, "t": int},
     "minimized": {},
     "reached": {"situation": str},
     "missed": {"situation": str, "why": str},

@@ -8,7 +8,6 @@ import shutil
 import time
 from collections.abc import Mapping
 from pathlib import Path
-from typing import Any
 
 from ordeal import layout
 from ordeal.config import plans
@@ -32,6 +31,7 @@ from ordeal.targets.base import Target
 from ordeal.targets.external import ExternalCluster
 from ordeal.terminal import Terminal, count
 from ordeal.testbed import dialer_process, nemesis
+from ordeal.testbed.events import NemesisEvent
 
 FINISH_S = 120
 SEARCH_FROM_S = 90  # in a shorter trial, a generation would leave the rounds too little time
@@ -166,7 +166,7 @@ class SituationPhases:
         argv = probes.command(cluster, possible, cluster.given_settings, target.controllers == "ordeal", target.spec.seed)
         return probes.Probes(self._monitor.nemesis, self.journal, cluster, argv) if possible else None
 
-    def event(self, event: dict[str, Any]) -> None:
+    def event(self, event: NemesisEvent) -> None:
         if self._probes and (event.get("event"), event.get("id")) == ("client.exit", probes.PROCESS):
             self._probes.on_exit()
         has_crashed = event.get("event") == "node.exit" and not event.get("expected")

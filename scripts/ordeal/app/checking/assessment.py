@@ -6,8 +6,9 @@ import re
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
-from typing import NamedTuple
+from typing import Literal, NamedTuple, cast
 
+from ordeal import verdict_document
 from ordeal.app.checking import coverage, properties, step_results
 from ordeal.app.checking.copy_checks import FAULT_INDEPENDENT, CheckedCopy, Result
 from ordeal.app.checking.disruptions import Disruptions, Row, summary
@@ -19,6 +20,8 @@ from ordeal.app.recorded.evidence import Evidence
 from ordeal.tail import Tail
 from ordeal.terminal import count
 from ordeal.testbed.app_hosts import with_instance_names
+from ordeal.testbed.events import NemesisEvent
+from ordeal.verdict_document import AppCounts, AppStep, Verdict, Violation
 
 EPISODES_MAX = 3  # reported per property
 CLUSTER_LOSSES = ("lost-write", "vanished-read", "inconsistent-offsets")  # after any of these, even if allowed, no application is blamed
@@ -62,7 +65,7 @@ class Assessment:
         self.inconclusive = bool(self.doubts) or not self.promise
 
     @property
-    def verdict(self) -> str:
+    def verdict(self) -> verdict_document.Outcome:
         if self.violated or self.cluster_verdict == "fail":
             return "fail"
         return "unknown" if self.inconclusive or self.cluster_verdict != "pass" else "pass"
@@ -161,7 +164,7 @@ class Assessment:
             )
         return notes + [f"inferred: {text}" for text in evidence.proposed]
 
-    def row(self, result: Result) -> Row:
+    def row(self, result: Result) -> verdict_document.Property:
         of, promised = result.of, result in self.required
         why = (
             f"part of {self.promise}"
@@ -170,6 +173,7 @@ class Assessment:
             if not of.guarantees
             else "not requested"
         )
+        status: verdict_document.Status | Literal["held"]
         status = "violated" if result in self.violated else "allowed" if result.findings and not promised else "held"
         # The application is not blamed for findings that the cluster may have caused.
         reasons = [result.absent] if result.absent else self.evidence.cluster_doubts + result.doubts
@@ -190,12 +194,12 @@ class Assessment:
             "first_violation": None,
         }
 
-    def episodes(self, result: Result) -> list[Row]:
+    def episodes(self, result: Result) -> list[Violation]:
         """Of equally helpful episodes, those of the first copy come first, because the report has their timeline."""
         found = sorted((episode for one in self.copies for episode in one.episodes(result)), key=lambda episode: episode.rank)
         return [episode.row(result in self.violated) for episode in found[:EPISODES_MAX]]
 
-    def step_rows(self) -> list[Row]:
+    def step_rows(self) -> list[AppStep]:
         violated, rows = [result.of for result in self.violated], []
         for one in self.copies:
             findings = {result.of: one.own(result) for result in self.results if result.of not in FAULT_INDEPENDENT}
@@ -205,7 +209,7 @@ class Assessment:
             rows.sort(key=lambda row: (not began_ms[row["name"]], began_ms[row["name"]]))
         return rows
 
-    def counts(self) -> Row:
+    def counts(self) -> AppCounts:
         evidence, found = self.evidence, {result.of: result.inputs for result in self.results}
         each = [one.evidence for one in self.copies]
         return {
@@ -240,11 +244,11 @@ class Recorded(NamedTuple):
     """One copy of the application, with the checker's results for its cluster."""
 
     evidence: Evidence
-    cluster: Row
+    cluster: Verdict
     aggregates: Row
 
 
-def combine(directory: Path, first: Recorded, others: Mapping[str, Recorded], promise: str | None) -> tuple[Row, Row]:
+def combine(directory: Path, first: Recorded, others: Mapping[str, Recorded], promise: str | None) -> tuple[Verdict, Row]:
     """Returns the checker's verdict and aggregates with the application's results added. It writes no file."""
     verdict, aggregates = copy.deepcopy(first.cluster), copy.deepcopy(first.aggregates)
     trial = json.loads((directory / "trial.json").read_bytes())
@@ -258,24 +262,25 @@ def combine(directory: Path, first: Recorded, others: Mapping[str, Recorded], pr
             evidence.doubts.append(f"the check of the cluster is incomplete: {one.cluster['sentence']}")
         if not name and guarantees.of_application(promise) == "effectively-once" and SINK not in evidence.destinations:
             evidence.doubts.append("effectively-once applies to a sink, and this trial had no sink")
-        copies.append(CheckedCopy(evidence, Disruptions(one.aggregates, Tail(directory / name / "faults.jsonl").read()), name))
+        events = cast(list[NemesisEvent], Tail(directory / name / "faults.jsonl").read())
+        copies.append(CheckedCopy(evidence, Disruptions(one.aggregates, events), name))
     assessment = Assessment(copies, bool(trial.get("min_faults") or aggregates.get("faults")), verdict["verdict"])
     _merge(verdict, assessment)
     _add_series(aggregates, copies[0])
     return verdict, aggregates
 
 
-def _doubts_of_cluster(verdict: Row) -> list[str]:
+def _doubts_of_cluster(verdict: Verdict) -> list[str]:
     if verdict["verdict"] == "fail":
         return ["the cluster violated one of its guarantees"]
     seen = [row["name"] for row in verdict["properties"] if row["name"] in CLUSTER_LOSSES and row["count"]]
     return [f"the cluster lost records, which its settings allow ({', '.join(seen)})"] if seen else []
 
 
-def _merge(verdict: Row, assessment: Assessment) -> None:
+def _merge(verdict: Verdict, assessment: Assessment) -> None:
     verdict["verdict"], verdict["sentence"] = assessment.verdict, _headline(assessment, verdict)
     rows = []
-    violations: list[Row] = []
+    violations: list[Violation] = []
     for result in assessment.results:
         rows.append(assessment.row(result) | {"first_violation": len(violations) if result.findings else None})
         violations += assessment.episodes(result)
@@ -290,7 +295,7 @@ def _merge(verdict: Row, assessment: Assessment) -> None:
     verdict["reasons"] = [*assessment.doubts, *assessment.notes(), *of_cluster]
 
 
-def _headline(assessment: Assessment, cluster: Row) -> str:
+def _headline(assessment: Assessment, cluster: Verdict) -> str:
     """Returns a sentence in which each claim names its subject: the application or the cluster."""
     if assessment.cluster_verdict == "fail":
         return f"the cluster violated one of its guarantees, so the application was not checked: {cluster['sentence']}"

@@ -10,7 +10,7 @@ from typing import NamedTuple
 from ordeal.app.checking import offset_evidence, properties
 from ordeal.app.checking.causes import STOPS, Causes
 from ordeal.app.checking.checks import Finding
-from ordeal.app.checking.disruptions import Disruption, Disruptions, Row
+from ordeal.app.checking.disruptions import Disruption, Disruptions
 from ordeal.app.checking.explanations import Explainer, Explanation
 from ordeal.app.checking.properties import AHEAD, DUPLICATED, DUPLICATED_IN_SINK, LOST, OF_ABORTED, OF_RECOVERY, WITHOUT_COMMIT, Property
 from ordeal.app.checking.step_results import StepResults
@@ -18,6 +18,7 @@ from ordeal.app.checking.wire_causes import Suspected
 from ordeal.app.declared import guarantees
 from ordeal.app.recorded.evidence import Evidence
 from ordeal.terminal import count
+from ordeal.verdict_document import Violation
 
 EPISODE_GAP_MS = 1500  # findings that are closer together belong to one episode
 AROUND_NS = (500 * 10**6, 2 * 10**9)  # how long before and after a finding a fault is reported with it
@@ -47,7 +48,7 @@ class Episode(NamedTuple):
     """Findings that are close together."""
 
     rank: tuple[tuple[bool, bool], bool]  # an episode helps more if its cause is known, or if one step repeats it
-    row: Callable[[bool], Row]  # its argument says whether the property is violated
+    row: Callable[[bool], Violation]  # its argument says whether the property is violated
 
 
 class CheckedCopy:
@@ -112,7 +113,7 @@ class CheckedCopy:
             ends += [one for one in group if one.input.id in hit][:1]
         return min(((finding, of.explain(self.explainer, finding)) for finding in ends), key=lambda pair: pair[1].uncertainty)
 
-    def _episode(self, episode: Result, first: Finding, explanation: Explanation, violated: bool) -> Row:
+    def _episode(self, episode: Result, first: Finding, explanation: Explanation, violated: bool) -> Violation:
         from_ns, to_ns = self.evidence.monotonic_ns(first.from_ms), self.evidence.monotonic_ns(max(first.from_ms, first.to_ms))
         with_faults = episode.of not in FAULT_INDEPENDENT and not explanation.regardless_of_faults
         step, again = self.steps.step_of(episode.of, first) if with_faults else None, []
@@ -131,7 +132,7 @@ class CheckedCopy:
         cause = [f"Cause: {explanation.cause}."] if explanation.cause and is_fact else []
         start = self.disruptions.moment(self.evidence.monotonic_ns(episode.findings[0].from_ms))
         where = [f"This happened in another copy of the application, whose files are in {self.name}."] if self.name else []
-        return {
+        row: Violation = {
             "property": episode.of.name,
             "status": "violated" if violated else "allowed",
             "title": f"{episode.description}, starting at {start}",
@@ -146,5 +147,5 @@ class CheckedCopy:
             "trace": [],
             "from_ns": from_ns,
             "to_ns": to_ns,
-            **({"copy": self.name} if self.name else {}),
         }
+        return row | {"copy": self.name} if self.name else row

@@ -9,6 +9,7 @@ from typing import Any
 from ordeal.app.declared.steps import REQUEST
 from ordeal.terminal import count
 from ordeal.testbed.app_hosts import instance_on, with_instance_names
+from ordeal.testbed.events import NemesisEvent
 from ordeal.testbed.nemesis import exit_words
 
 Row = dict[str, Any]
@@ -35,7 +36,7 @@ class Disruption:
 
 
 class Disruptions:
-    def __init__(self, aggregates: Row, events: list[Row]):
+    def __init__(self, aggregates: Row, events: list[NemesisEvent]):
         self.t0, self.t1 = aggregates.get("t0_ns") or 0, aggregates.get("t1_ns") or 0
         self.lifecycle = [event for event in events if event.get("event") in ("app.start", "app.exit")]
         self.faults = [self._of_fault(fault) for fault in aggregates.get("faults", []) if fault.get("verified")]
@@ -120,6 +121,6 @@ def _listed(noun: str, names: list[str]) -> str:
     return f"{noun}{'s' if len(names) > 1 else ''} {' and '.join(sorted(names))}" if names else ""
 
 
-def _of_exit(event: Row) -> Disruption:
-    how, instance = exit_words(event), instance_on(event["id"])
+def _of_exit(event: NemesisEvent) -> Disruption:
+    how, instance = exit_words(dict(event)), instance_on(event["id"])
     return Disruption(event["t"], event["t"], f"instance {instance} exited unexpectedly with {how}", "", (instance,))

@@ -6,11 +6,11 @@ from collections.abc import Mapping
 
 from ordeal.app.checking.causes import SLACK_MS, Causes
 from ordeal.app.checking.checks import Finding
-from ordeal.app.checking.disruptions import Row
 from ordeal.app.checking.properties import DIVERTED, LOST, OF_RECOVERY, Property
 from ordeal.app.declared.steps import NO_TIME
 from ordeal.app.recorded.evidence import StepRun
 from ordeal.terminal import count
+from ordeal.verdict_document import AppStep
 
 
 class StepResults:
@@ -51,7 +51,7 @@ class StepResults:
             return [f"Repeating this step alone had no result: {again.failure}.", command]
         return ["Repeated once on a new cluster, this step alone did not lead to this violation, so it is not confirmed.", command]
 
-    def rows(self, findings: Mapping[Property, list[Finding]], violated: list[Property]) -> list[Row]:
+    def rows(self, findings: Mapping[Property, list[Finding]], violated: list[Property]) -> list[AppStep]:
         found: dict[str, dict[Property, set[int]]] = {run.name: {} for run in self._evidence.steps}
         for of, some in findings.items():
             for finding in some:
@@ -59,7 +59,7 @@ class StepResults:
                     found[run.name].setdefault(of, set()).add(finding.subject)
         return [self._row([run for run in self._evidence.steps if run.name == name], of_step, violated) for name, of_step in found.items()]
 
-    def _row(self, runs: list[StepRun], found: dict[Property, set[int]], violated: list[Property]) -> Row:
+    def _row(self, runs: list[StepRun], found: dict[Property, set[int]], violated: list[Property]) -> AppStep:
         reached, in_ns = [run for run in runs if not run.missed], self._evidence.monotonic_ns
         exits = sum(in_ns(run.from_ms) <= one.from_ns < in_ns(run.to_ms) for run in runs for one in self._disruptions.exits)
         outcomes = [] if reached else [f"not reached: {runs[0].missed}"]

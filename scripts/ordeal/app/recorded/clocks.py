@@ -6,6 +6,8 @@ against the batches of other partitions. The timestamps stay unusable after the 
 
 from typing import Any
 
+from ordeal.testbed.events import NemesisEvent
+
 Row = dict[str, Any]
 
 
@@ -15,7 +17,7 @@ class BrokerClocks:
         self._wall_to_monotonic_ns = wall_to_monotonic_ns
         self._first_read_ms: dict[tuple[str, int, int, int], int] = {}
 
-    def event(self, event: Row) -> None:
+    def event(self, event: NemesisEvent) -> None:
         of_clock = event.get("event") == "fault.invoke" and event["kind"].startswith("clock.")
         if of_clock and not self.skewed_from_ms and any(host.startswith("n") for host in event["targets"]):
             self.skewed_from_ms = (event["t"] - self._wall_to_monotonic_ns) // 10**6

@@ -50,6 +50,7 @@ from ordeal.tail import Tail
 from ordeal.targets.base import Target
 from ordeal.terminal import Terminal, count, seconds
 from ordeal.testbed.app_hosts import instance_on
+from ordeal.testbed.events import NemesisEvent
 from ordeal.testbed.nemesis import exit_words
 
 NOT_STARTED = (126, 127)  # the shell's codes for a command that it cannot run or find
@@ -168,7 +169,7 @@ class AppPhases:
             self._shown_alarm = self.board.alarm
             self.terminal.phase("alarm", self.board.alarm)
 
-    def event(self, event: dict[str, Any]) -> None:
+    def event(self, event: NemesisEvent) -> None:
         kind, name = event.get("event"), event.get("id", "")
         self.clocks.event(event)
         self._liveness.event(event)
@@ -181,7 +182,7 @@ class AppPhases:
         if kind == "app.failed":
             raise OrdealError(f"instance {instance_on(name)} could not be restarted: {event['why']}")
         if kind == "client.exit" and name in ("feed", "follow") and not event.get("expected"):
-            raise self.processes.helper_failed(name, event)
+            raise self.processes.helper_failed(name, dict(event))
         if kind != "app.exit" or event.get("expected"):
             return
         instance = instance_on(name)
@@ -194,7 +195,7 @@ class AppPhases:
             raise self._with_log(f"the application could not be started: {self.app.image or self.app.command_of(instance)}", instance)
         if self.exits[instance] >= EXITS_MAX:
             raise self._with_log(
-                f"the application exited {EXITS_MAX} times in a row with {exit_words(event)} before it wrote any output", instance
+                f"the application exited {EXITS_MAX} times in a row with {exit_words(dict(event))} before it wrote any output", instance
             )
 
     def line(self) -> str:

@@ -3,7 +3,6 @@
 import time
 from collections import defaultdict
 from collections.abc import Collection
-from typing import Any
 
 from ordeal.app.logs import Logs
 from ordeal.app.recorded.evidence import Absence, Calm, Stall
@@ -14,6 +13,7 @@ from ordeal.app.running.recovery import Recovery, session_s, wall_ms
 from ordeal.app.running.stalls import StallDetector
 from ordeal.app.running.traffic import DiversionDetector, Traffic
 from ordeal.testbed.app_hosts import instance_on
+from ordeal.testbed.events import NemesisEvent
 
 CALM_S, CALM_MAX_S = 5, 30
 RELAPSES_MIN = 3  # fewer may be late effects of the last fault
@@ -38,7 +38,7 @@ class CalmPeriod:
         self.stall: Stall | None = None  # which has ended the wait
         self._from_ms, self._is_complete, self._must_catch_up, self._was_diverting = 0, False, False, False
 
-    def event(self, event: dict[str, Any]) -> None:
+    def event(self, event: NemesisEvent) -> None:
         if event.get("event") not in ("app.start", "app.exit") or (instance := instance_on(event["id"])) not in self._watched:
             return
         if event["event"] == "app.start":

@@ -3,7 +3,6 @@
 import time
 from collections import Counter
 from collections.abc import Callable
-from typing import Any
 
 from ordeal.app.declared.declaration import parse_probe
 from ordeal.app.running import http_requests
@@ -13,6 +12,7 @@ from ordeal.errors import usage
 from ordeal.pace import Pace
 from ordeal.terminal import count
 from ordeal.testbed.app_hosts import host_of, instance_on
+from ordeal.testbed.events import NemesisEvent
 from ordeal.testbed.nemesis import exit_words
 
 PERIOD_S, TIMEOUT_S, FAILURES_MAX = 2, 5, 3
@@ -28,7 +28,7 @@ class Liveness:
         self._failures: Counter[int] = Counter()
         self._next_poll = 0.0
 
-    def event(self, event: dict[str, Any]) -> None:
+    def event(self, event: NemesisEvent) -> None:
         if event.get("event") == "app.start" and (instance := instance_on(event["id"])) <= self._app.instances:
             self._grace[instance], self._failures[instance] = time.monotonic() + self._app.start_s, 0
         elif event.get("event") == "app.exit":

@@ -4,7 +4,6 @@ import math
 import random
 import time
 from collections.abc import Collection
-from typing import Any
 
 from ordeal.app.declared import steps
 from ordeal.app.declared.steps import NO_TIME, Step
@@ -23,6 +22,7 @@ from ordeal.config.spec import Spec
 from ordeal.errors import usage
 from ordeal.situations.outcomes import NotReached
 from ordeal.testbed.app_hosts import instance_on
+from ordeal.testbed.events import NemesisEvent
 
 NOT_RECOVERED = "the application had not recovered from"
 LEFT_OUT, OF_OTHER_SHARD = "it was left out with --app-steps", "it belongs to another shard"
@@ -93,7 +93,7 @@ class StepRunner:
         self._left_out |= {step: LEFT_OUT for step in selected if steps.is_left_out(step.name, self._app.steps)}
         return [step for step in selected if step not in self._left_out]
 
-    def event(self, event: dict[str, Any]) -> None:
+    def event(self, event: NemesisEvent) -> None:
         """An instance restarts after a second. From then on, its members may be those of the new process."""
         if event.get("event") == "app.start":
             self._faults.down.discard(instance_on(event["id"]))

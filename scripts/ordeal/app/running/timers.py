@@ -3,7 +3,7 @@
 import time
 from collections import defaultdict
 from collections.abc import Collection
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from ordeal.app.running.groups import Group, Groups, Transaction
 from ordeal.app.running.recovery import wall_ms
@@ -11,6 +11,7 @@ from ordeal.app.running.sent_timeouts import Producer
 from ordeal.app.running.wire import Wire
 from ordeal.situations.outcomes import NotReached
 from ordeal.testbed.app_hosts import instance_on
+from ordeal.testbed.events import NemesisEvent
 
 RENEWING = ("Heartbeat", "JoinGroup", "SyncGroup")  # the suffixes of the APIs that renew a session
 
@@ -35,7 +36,7 @@ class Timers:
         self._expired_ns: dict[int, int] = defaultdict(int)  # by instance: when all of its sessions were last ended
         self._settled: set[tuple[str, Producer]] = set()  # the producers that have exited and left no pending offsets
 
-    def event(self, event: dict[str, Any]) -> None:
+    def event(self, event: NemesisEvent) -> None:
         if event.get("event") == "app.exit":
             self.exits[instance_on(event["id"])].append(Exit(event["t"], bool(event.get("expected"))))
 
