@@ -32,7 +32,7 @@ def parser() -> Parser:
     p.add_argument("--changed", action="store_true", help="run the tests of the files that differ from the last commit")
     tier = p.add_mutually_exclusive_group()
     tier.add_argument("--quick", action="store_true", help="leave out the slower tests")
-    tier.add_argument("--ci", action="store_true", help="also run short trials of Docker, SSH, Apache Kafka and the rolling upgrade")
+    tier.add_argument("--ci", action="store_true", help="also run the slower trials, and those of Docker, SSH, Apache Kafka and upgrades")
     tier.add_argument("--long", action="store_true", help="run the long tests, stalest first, and record their results")
     p.add_argument("--budget", metavar="T", help="with --long: start no test after this time, such as 20m")
     p.add_argument("--stale", action="store_true", help="with --long: leave out the tests that passed recently on unchanged code")

@@ -16,7 +16,7 @@ from systems import UNPRIVILEGED_UID
 from ordeal.app.declared import steps
 from ordeal.trial import step_tests
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.ci
 EXAMPLES = ROOT / "docs" / "examples" / "faults"
 PARALLEL = [f"-Djunit.jupiter.execution.parallel.{one}" for one in ("enabled=true", "config.strategy=fixed", "config.fixed.parallelism=3")]
 # All that a team changes in its tests, as regular expressions.

@@ -160,6 +160,7 @@ def test_the_wheel_lacks_the_developers_tools_and_nothing_that_it_imports(wheel)
     assert not left_out & {name for node in imports for alias in node.names for name in (node.module, f"{node.module}.{alias.name}")}
 
 
+@pytest.mark.ci
 def test_auditwheel_agrees_with_the_tag(wheel):
     tag = wheel.stem.rpartition("-")[2]
     assert tag.startswith("manylinux_2_28_") or OLDEST != "bookworm"

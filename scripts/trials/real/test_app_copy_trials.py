@@ -30,6 +30,7 @@ def arguments(first, in_copy, steps=STEPS):
     return "run", "--app", app, "--promise", "at-least-once", "--app-steps", steps, "--app-set", "copies=2"
 
 
+@pytest.mark.ci
 def test_a_mistake_that_only_another_copy_meets_fails_the_trial_and_is_found_again_by_check(tmp_path):
     done = ordeal(tmp_path, *arguments(apps.python("loop.py"), apps.python("loop.py", "--commit-first")), timeout_s=600)
     found = verdict(tmp_path)

@@ -3,6 +3,7 @@
 import json
 
 import apps
+import pytest
 from harness import ordeal, told
 
 # The first is in shard 1 of 2, and the second in shard 2.
@@ -15,6 +16,7 @@ def divided(runs, app, out, *options):
     return done, json.loads(done.stdout or "{}")
 
 
+@pytest.mark.ci
 def test_the_shards_of_a_matrix_merge_into_one_verdict(tmp_path):
     for index, step in enumerate(STEPS, 1):
         done, found = divided(tmp_path, apps.python("loop.py"), f"artifacts/{index}", "--shard", f"{index}/2")

@@ -45,6 +45,7 @@ def test_a_small_broker_with_the_id_0_passes_the_probes_without_internal_topics(
     assert [node["id"] for node in trial["nodes"]] == [0] and trial["software"] == "other"
 
 
+@pytest.mark.ci
 def test_an_ignored_feature_is_one_finding_which_a_baseline_accepts_until_it_is_fixed(tmp_path):
     name, arguments = "ignored-new-partition.advertised-features", plan(tmp_path, "features")
     done = ordeal(tmp_path, "run", *disguised("ignores-new-partitions"), *arguments)
@@ -62,6 +63,7 @@ def test_an_ignored_feature_is_one_finding_which_a_baseline_accepts_until_it_is_
     assert done.returncode == 0 and f"they may be fixed: {name}" in " ".join(verdict(tmp_path)["notes"]), told(done)
 
 
+@pytest.mark.ci
 def test_conform_names_the_case_that_crashes_a_broker_and_runs_the_others(tmp_path):
     cases = ("protocol/unknown-key", "generated/ListOffsets/plain")
     done = ordeal(tmp_path, "conform", *disguised("crashes-on-unknown-key"), *cases, "--json")

@@ -49,6 +49,7 @@ def test_a_planted_bug_fails_a_comparison_with_default_settings(tmp_path):
 
 
 @pytest.mark.parametrize(("order", "code", "conclusion"), [(1, 0, "B fixes "), (-1, 1, "B introduces ")])
+@pytest.mark.ci
 def test_simulations_decide_between_two_mutations(tmp_path, order, code, conclusion):
     bug = "repl.truncate_to_hw"
     found = run(tmp_path, "compare", *[f"--mutate {bug}", "default"][::order], "--scenario", bug, "--seed", "1")

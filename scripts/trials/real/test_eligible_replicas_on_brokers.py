@@ -1,5 +1,6 @@
 """A round of the default trial gives partitions eligible leader replicas, and the check notices if they lack committed records."""
 
+import pytest
 from harness import ordeal, told, verdict
 
 from ordeal.situations.replication import observations
@@ -10,6 +11,7 @@ def trial(directory, round_name, *options):
     return ordeal(directory, "run", "--plan", str(directory / "p.yaml"), "--seed", "1", *options)
 
 
+@pytest.mark.ci
 def test_the_eligible_replicas_of_a_correct_broker_are_inspected_and_complete(tmp_path):
     done = trial(tmp_path, "successive-failures", "--time", "12s")
     statuses = {one["name"]: one["status"] for one in verdict(tmp_path)["situations"]}
@@ -23,6 +25,7 @@ def test_a_commit_below_the_minimum_isr_leaves_an_eligible_replica_incomplete(tm
     assert "incomplete-elr" in {finding.property for findings, _ in derived for finding in findings}
 
 
+@pytest.mark.ci
 def test_a_trial_without_an_eligible_replica_lists_the_check_as_not_reached(tmp_path):
     done = trial(tmp_path, "idle", "--time", "3s")
     row = next(one for one in verdict(tmp_path)["situations"] if one["name"] == "elr-inspected")

@@ -68,6 +68,6 @@ def test_one_delivery_over_a_lowered_limit_is_allowed(tmp_path, client):
     pipelines.a_lowered_limit_is_exceeded_once(tmp_path, *QUICK, "--client", client, "--seed", "40")
 
 
-@pytest.mark.parametrize("client", ["native", *(pytest.param(name, marks=pytest.mark.long) for name in ("java", "python"))])
+@pytest.mark.parametrize("client", [pytest.param("native", marks=pytest.mark.ci), *(pytest.param(name, marks=pytest.mark.long) for name in ("java", "python"))])
 def test_share_locks_are_exclusive_and_expire(tmp_path, client):
     pipelines.locks_are_exclusive_and_expire(tmp_path, "--client", client, "--seed", "41")

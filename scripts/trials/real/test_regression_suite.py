@@ -23,6 +23,7 @@ def test_a_mutation_fails_in_the_row_of_its_bug_and_not_in_another(tmp_path):
     assert {case.get("name"): [result.tag for result in case] for case in cases} == {"KAFKA-1211": ["failure"], "KAFKA-3919": []}
 
 
+@pytest.mark.ci
 def test_a_scenario_that_misses_its_state_is_retried_and_never_passes(tmp_path):
     """Its script takes longer than the time limit."""
     done, rows = suite(tmp_path, "--time 1s", "--bug", "KAFKA-15665")

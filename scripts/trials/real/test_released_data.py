@@ -52,6 +52,7 @@ def test_a_broker_has_its_stored_credentials_acls_and_quotas(stored):
     assert now == json.loads((stored / "described.json").read_text())
 
 
+@pytest.mark.ci
 def test_every_scenario_of_a_corpus_passes(stored, tmp_path):
     files = sorted((stored / "corpus").iterdir())
     assert len(files) == 6

@@ -32,6 +32,7 @@ def test_a_scenario_runs_on_combined_nodes_and_passes_only_with_its_state(tmp_pa
     assert "no dedicated controller" in done.stdout and not (tmp_path / "latest" / "nodes" / "91").exists()
 
 
+@pytest.mark.ci
 def test_another_build_of_this_version_gets_its_dedicated_controller(tmp_path):
     build = str(paths.binary("ordeal-broker"))
     done = ordeal(tmp_path, "run", "--broker-binary", build, "--scenario", "kafka.reassignment_below_min_isr")

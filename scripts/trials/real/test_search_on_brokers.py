@@ -137,6 +137,7 @@ def test_an_isolated_leader_forgets_its_uncommitted_writes_even_if_its_successor
             lines = list(map(str, disturbed.run.lines))
 
 
+@pytest.mark.ci
 def test_a_failure_is_reduced_to_the_steps_and_choices_that_it_needs(built):
     verbs = [
         "write_plain",

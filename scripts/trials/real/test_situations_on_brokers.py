@@ -212,6 +212,7 @@ def test_situations_find_a_bug_in_an_external_cluster_and_change_only_their_own_
         assert not [topic for topic in cluster.call(1, "Metadata", {"Topics": None})["Topics"] if "." in topic["Name"]]
 
 
+@pytest.mark.ci
 def test_a_probe_fails_a_trial_with_its_requests(tmp_path):
     (tmp_path / "p.yaml").write_text("situations: [probe-log]\nworkload: {rate: 100}")
     done = ordeal(

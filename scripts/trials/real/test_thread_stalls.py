@@ -56,6 +56,7 @@ def operations(run_directory: Path) -> set[str]:
     return {stall.point.partition(", before ")[2] for stall in records.stalls_of(run_directory)}
 
 
+@pytest.mark.ci
 def test_stalls_reach_every_kind_of_point_and_leave_a_correct_program_correct(stalls, run_directory):
     kinds = {
         "a synchronized block",

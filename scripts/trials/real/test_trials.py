@@ -145,6 +145,7 @@ def _fill(folder) -> None:
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="already unprivileged: every other test here shows it")
+@pytest.mark.ci
 def test_without_root_the_same_trial_runs_in_a_user_namespace(tmp_path):
     """Drops to nobody; the binaries are copied to where nobody may read them."""
     home = tmp_path / "home"

@@ -39,6 +39,7 @@ def free_port():
         return server.getsockname()[1]
 
 
+@pytest.mark.ci
 def test_two_applications_get_their_verdicts_side_by_side(tmp_path):
     def trial(name, code):
         (tmp_path / name).mkdir()

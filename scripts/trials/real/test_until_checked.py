@@ -22,6 +22,7 @@ def test_a_trial_waits_for_its_steps_and_enough_random_faults(tmp_path):
 
 
 @pytest.mark.parametrize("name", ["aborted-read", "double-lock"])
+@pytest.mark.ci
 def test_a_property_without_evidence_makes_the_verdict_unknown(tmp_path, name):
     done = ordeal(tmp_path, *LOG, "--plan", "none", "--time", "3s", "--until-checked", f"lost-write,{name}")
     assert done.returncode == 2 and "ended while waiting for" in done.stdout, told(done)
