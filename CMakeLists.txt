@@ -1,6 +1,6 @@
 # One library target per directory. The dependencies between them (docs/internals/architecture.md) are
 # enforced twice: by the link lines here and by scripts/tests over the include graph.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 
 # The Python package declares the version.
 set(ORDEAL_VERSION_FILE "${CMAKE_CURRENT_SOURCE_DIR}/scripts/ordeal/__init__.py")

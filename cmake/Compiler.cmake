@@ -1,14 +1,13 @@
-# clang 19 is the compiler of record. g++ 12 is refused: it destroys temporaries and lambda captures
-# written inside a co_await expression twice (found by probe programs at -O0, -O1 and -O2 alike).
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
-  message(FATAL_ERROR
-    "g++ ${CMAKE_CXX_COMPILER_VERSION} miscompiles C++ coroutines (temporaries inside co_await are "
-    "destroyed twice). Use clang 19:\n  cmake --preset dev      (or -DCMAKE_CXX_COMPILER=clang++-19)")
+# GCC 16 builds Ordeal. Clang 22 builds the presets for sanitizers, libFuzzer and arm64, and the flags for clang-tidy.
+set(ORDEAL_OLDEST_GNU 16)
+set(ORDEAL_OLDEST_Clang 22)
+if(NOT CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL "${ORDEAL_OLDEST_${CMAKE_CXX_COMPILER_ID}}")
+  message(FATAL_ERROR "${CMAKE_CXX_COMPILER} is version ${CMAKE_CXX_COMPILER_VERSION}, but Ordeal needs GCC ${ORDEAL_OLDEST_GNU} or "
+                      "Clang ${ORDEAL_OLDEST_Clang}: put a newer g++ first on the PATH, and remove ${CMAKE_BINARY_DIR}")
 endif()
-if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 17)
-  message(FATAL_ERROR "clang ${CMAKE_CXX_COMPILER_VERSION} is too old for C++23 here; clang 19 is the compiler of record.")
-endif()
+string(COMPARE EQUAL ${CMAKE_CXX_COMPILER_ID} GNU ORDEAL_GCC)
 
+set(CMAKE_C_STANDARD 23)
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)

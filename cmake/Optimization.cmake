@@ -8,8 +8,8 @@
 option(ORDEAL_OPTIMIZE_ALL "Optimize every source fully" OFF)
 
 set(ORDEAL_FLAGS_full "")
-set(ORDEAL_FLAGS_light -O1 -mllvm=-inline-threshold=25 -mllvm=-inlinehint-threshold=40)
-set(ORDEAL_FLAGS_draft -O0 -Xclang=-fno-validate-pch)  # the precompiled headers differ only in __OPTIMIZE__
+set(ORDEAL_FLAGS_light -O1)
+set(ORDEAL_FLAGS_draft -O0)
 set(ORDEAL_FLAGS_none ${ORDEAL_FLAGS_draft})
 if(NOT ORDEAL_SANITIZE)  # a sanitizer's reports need line tables
   list(APPEND ORDEAL_FLAGS_none -g0 "$<TARGET_PROPERTY:ORDEAL_FLAGS_AGAIN>")

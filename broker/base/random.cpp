@@ -36,7 +36,7 @@ std::uint64_t Random::next() {
 std::uint64_t Random::below(std::uint64_t bound) {
   ORDEAL_CHECK(bound > 0);
   // Multiply-shift: the bias is below 2^-32 for the bounds drawn here, and it takes exactly one draw.
-  return static_cast<std::uint64_t>((static_cast<unsigned __int128>(next()) * bound) >> 64);
+  return static_cast<std::uint64_t>((static_cast<__uint128_t>(next()) * bound) >> 64);
 }
 
 std::int64_t Random::between(std::int64_t low, std::int64_t high) {

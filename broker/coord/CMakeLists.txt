@@ -10,3 +10,5 @@ foreach(folder IN ITEMS group share txn)
     add_subdirectory(${folder})
   endif()
 endforeach()
+# At -O2, GCC 16 takes the vector in an empty std::optional of a Record for uninitialized.
+target_compile_options(ordeal_coord PRIVATE $<$<BOOL:${ORDEAL_GCC}>:-Wno-maybe-uninitialized>)

@@ -324,7 +324,8 @@ TEST_CASE("a producer's last batch stays, empty, and goes on telling duplicates 
   }
   t.open({false, 0, 0});
   CHECK(t.put("k", "2", 5, 2) == last);
-  CHECK(t.put("k", "3", 5, 3) == t.log->log_end() - 1);
+  const auto written = t.put("k", "3", 5, 3);
+  CHECK(written == t.log->log_end() - 1);
 }
 
 TEST_CASE("a pass under which the log was truncated, deleted from or stopped changes nothing") {
@@ -343,7 +344,8 @@ TEST_CASE("a pass under which the log was truncated, deleted from or stopped cha
     if (what != 1) CHECK_FALSE(*done);
     if (what != 1) CHECK(t.all() == before);
     CHECK(t.log->cleaned_end() == 0);
-    CHECK(t.put("k", "after") == t.log->log_end() - 1);
+    const auto written = t.put("k", "after");
+    CHECK(written == t.log->log_end() - 1);
   }
 }
 

@@ -33,7 +33,7 @@ class DriftingClock {
  private:
   static constexpr std::int64_t kMillion = 1'000'000;
   static Duration scaled(Duration by, std::int64_t times, std::int64_t over, std::int64_t round) {
-    return Duration(static_cast<std::int64_t>((static_cast<__int128>(by.count()) * times + round) / over));
+    return Duration(static_cast<std::int64_t>((static_cast<__int128_t>(by.count()) * times + round) / over));
   }
 
   Instant base_{};    // what it showed when its rate was last set

@@ -15,7 +15,7 @@ using formats::Operation;
 using formats::Outcome;
 using formats::Value;
 
-using Wide = __int128;  // No sum of the 64-bit integers of a history overflows it.
+using Wide = __int128_t;  // No sum of the 64-bit integers of a history overflows it.
 
 // A sentence, and the indices of the operations that it cites.
 cycles::Witness witness_of(std::string_view sentence, std::vector<std::uint32_t> operations);

@@ -79,7 +79,7 @@ Result<Duration> parse_duration(std::string_view text) {
     if (whole > kDurationMax / unit->nanoseconds) return bad("it is longer than eleven days");
     rest.remove_prefix(unit->name.size());
     // The fraction is below one unit and a unit is at most 3.6e12 ns, so 128 bits hold the product.
-    const auto part = static_cast<std::int64_t>(static_cast<__int128>(fraction) * unit->nanoseconds / scale);
+    const auto part = static_cast<std::int64_t>(static_cast<__int128_t>(fraction) * unit->nanoseconds / scale);
     total += whole * unit->nanoseconds + part;
     if (total > kDurationMax) return bad("it is longer than eleven days");
   }

@@ -15,7 +15,6 @@ add_library(ordeal-clock SHARED clocks/preload/preload.cpp)
 target_include_directories(ordeal-clock PRIVATE ${CMAKE_SOURCE_DIR})
 target_compile_options(ordeal-clock PRIVATE -O2 -Wall -Wextra -fno-exceptions -U_FORTIFY_SOURCE)
 # Without the C library at link time, its symbols have no versions, so a container's older one satisfies them.
-target_link_options(ordeal-clock PRIVATE -nostdlib++ -nolibc -Wl,--as-needed
-                    $<$<BOOL:${ORDEAL_LLD}>:--ld-path=${ORDEAL_LLD}>)
+target_link_options(ordeal-clock PRIVATE -nostdlib++ -nolibc -Wl,--as-needed)
 set_target_properties(ordeal-clock PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 add_dependencies(ordeal-nemesis ordeal-clock)

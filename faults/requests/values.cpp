@@ -240,7 +240,7 @@ Bytes Request::encode_response(const Values& response) const {
   return with_body(std::move(frame), *this, api->response, response);
 }
 
-const Values& member(const Values& object, const std::string& name) {
+const Values& member(const Values& object, std::string_view name) {
   static const Values null;
   const auto found = object.find(name);
   return found == object.end() ? null : *found;

@@ -5,6 +5,7 @@
 
 #include <nlohmann/json.hpp>
 #include <string>
+#include <string_view>
 
 #include "broker/base/bytes.h"
 #include "broker/base/result.h"
@@ -33,7 +34,7 @@ struct Request {
 };
 
 // Returns the member, or null if it is missing. A range-based loop treats null as empty.
-const Values& member(const Values& object, const std::string& name);
+const Values& member(const Values& object, std::string_view name);
 // Returns the name of the first error at any depth of a response, or an empty string.
 std::string first_error(const Values& response);
 // Replaces each binary value with its text if that is printable, and otherwise with "hex:" and its digits.

@@ -259,11 +259,13 @@ plan::Plan draw_faults(Random random, int nodes, bool small, std::string_view fo
   const std::int64_t every = small ? rates.between(700, 3'000) : rates.between(1'000, 8'000);
   const std::int64_t hold_min = rates.between(0, 1'000);
   const std::int64_t hold_max = hold_min + rates.between(200, small ? 4'000 : 9'000);
+  const std::int64_t start = rates.between(200, 3'000);
+  const std::int64_t overlap = rates.between(1, 3);
   const std::string text = fmt::format(
       "name: drawn\ndescription: {}\n{}random:\n  start: {}\n  every: {{exp: {}}}\n  hold: {{uniform: [{}, {}]}}\n"
       "  overlap: {}\n  choose:{}",
-      drawn.names, drawn.damage ? "loss: minority\n" : "", duration_ms(rates.between(200, 3'000)), duration_ms(every),
-      duration_ms(hold_min), duration_ms(hold_max), rates.between(1, 3), drawn.choices);
+      drawn.names, drawn.damage ? "loss: minority\n" : "", duration_ms(start), duration_ms(every),
+      duration_ms(hold_min), duration_ms(hold_max), overlap, drawn.choices);
   Result<plan::Plan> parsed = plan::parse_plan(text, "the generated fault plan");
   ORDEAL_CHECK(parsed.has_value(), "{}", parsed.error().to_string());
   return std::move(*parsed);

@@ -193,7 +193,7 @@ class ClassicGroupModel final : public Model {
 
   // The members that have not joined yet learn of the rebalance and join. All must get the same new generation.
   env::Task<> join_all() {
-    for (bool is_known = false; Member & member : members_) {
+    for (bool is_known = false; Member& member : members_) {
       if (member.join.ticket) continue;
       if (!std::exchange(is_known, true)) {
         const bool has_begun = co_await await_rebalance(&member, client_->now() + 200ms);

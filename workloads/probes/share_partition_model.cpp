@@ -46,7 +46,8 @@ class SharePartitionModel final : public Model {
       for (auto& [offset, record] : records_) unlock(record);
     }
     co_await log_.list_offset(wire::kLatestTimestamp);  // succeeds once the leader's high watermark is current
-    if (std::exchange(connection_, client_->connection_to(log_.at())) != connection_) forget_sessions();
+    const auto connection = client_->connection_to(log_.at());
+    if (std::exchange(connection_, connection) != connection) forget_sessions();
     const wire::DescribeShareGroupOffsetsRequest request{{{group_}}};
     const auto described = (co_await client_->call(coordinator_, request, 1)).groups.at(0);
     client_->expect_success(described.error_code, kShareAcknowledgement, "DescribeShareGroupOffsets");
@@ -119,7 +120,7 @@ class SharePartitionModel final : public Model {
   env::Task<> write() {
     const std::int64_t size = client_->one_in(40) ? std::min(config_.max_locks, 200) : client_->random().between(1, 5);
     std::vector<ProbeRecord> batch(static_cast<std::size_t>(size));
-    for (std::size_t number = records_.size(); ProbeRecord & record : batch)
+    for (std::size_t number = records_.size(); ProbeRecord& record : batch)
       record = {0, fmt::format("{}-{}", group_, number++), client_->env().scheduler.wall_ms()};
     const Produced produced = co_await log_.produce(encode_batch(batch), client_->version(7, 13));
     client_->expect_success(produced.error, kShareDelivery, "Produce");

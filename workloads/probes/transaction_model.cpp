@@ -44,7 +44,7 @@ class TransactionModel final : public Model {
       ids_->erase(earlier.id);
       client_->forget(earlier.coordinator);
     }
-    for (PartitionId number = 0; Producer & producer : producers_) {
+    for (PartitionId number = 0; Producer& producer : producers_) {
       producer.id = fmt::format("{}-{}", name_, number);
       producer.input = {topic_, number++};
       producer.coordinator = co_await find_coordinator(client_, kTransactionTopic, producer.id);
