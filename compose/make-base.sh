@@ -2,7 +2,7 @@
 # Makes the directory that the image is built from. It needs neither a registry of images nor root.
 #   compose/make-base.sh [--java | --broker-only [--local]] [DIRECTORY]    The default is build/compose, where compose.yaml looks.
 #
-# The image gets the wheel (ORDEAL_WHEEL, or one that is built now), and Debian's Python and shell for the wheel's architecture.
+# The image gets the wheel (ORDEAL_WHEEL, or one that is built now), conda-forge's Python (with micromamba) and Debian's shell for the wheel's architecture.
 # --java adds Debian's Java runtime.
 # --broker-only, or ORDEAL_BIN without ORDEAL_WHEEL: the built broker and this machine's shell instead; no network is needed.
 # The licence texts go to /usr/share/licenses. --local leaves them out, for an image that never leaves this machine.
@@ -13,7 +13,7 @@ here="$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)"
 whole=true
 if [[ -n "${ORDEAL_BIN:-}" && -z "${ORDEAL_WHEEL:-}" ]]; then whole=false; fi
 licensed=true
-packages=(python3 bash dash coreutils util-linux)
+packages=(bash dash coreutils util-linux)
 while [[ "${1:-}" == -* ]]; do
   case "$1" in
     --java) whole=true; packages+=(default-jre-headless) ;;
@@ -67,26 +67,27 @@ packaging() {  # packaging MODULE ARGUMENT...: runs a module of ordeal.package, 
 }
 
 take_package() {
-  local wheel="${ORDEAL_WHEEL:-}" site=/usr/lib/python3/dist-packages machine package
+  local wheel="${ORDEAL_WHEEL:-}" python=/opt/python/lib/python3.15 site machine package
   if [[ -z "$wheel" ]]; then
     "$here/../ordeal" package --out "$root/tmp" >&2
     wheel="$(echo "$root"/tmp/*.whl)"
   fi
   [[ "$wheel" =~ (manylinux_2_[0-9]+)_(x86_64|aarch64)\.whl$ ]] || { echo "make-base: $wheel is not a wheel of Ordeal" >&2; exit 64; }
-  machine="${BASH_REMATCH[2]}"
-  local platforms=(--platform={"${BASH_REMATCH[1]}",manylinux_2_28,manylinux2014}"_$machine")
+  machine="${BASH_REMATCH[2]}" site="$python/site-packages"
+  local platforms=(--python-version="${python##*python}" --platform={"${BASH_REMATCH[1]}",manylinux_2_28,manylinux2014}"_$machine")
   packaging debian "$root" "$machine" "${packages[@]}"
   packaging notices "$licenses/system" --unpacked "$root"
-  rm -rf "$root"/usr/share/{doc,info,locale,man} "$root"/usr/lib/*/gconv
+  packaging interpreter "$root" "$machine" "$licenses/python"
+  rm -rf "$root"/{usr,opt/python}/share/{doc,info,locale,man} "$root"/opt/python/include "$root"/usr/lib/*/gconv
   if [[ -d "$root/usr/lib/jvm" ]]; then ln -s ../lib/jvm/default-java/bin/java "$root/usr/bin/java"; fi
-  /usr/bin/python3 -m venv "$root/tmp/venv"
+  python3 -m venv "$root/tmp/venv"
   "$root/tmp/venv/bin/pip" install -q --no-compile --only-binary=:all: "${platforms[@]}" --target "$root$site" "$wheel" >&2
   sed '1c#!/usr/bin/python3' "$root$site/bin/ordeal" | install -m 755 /dev/stdin "$root/usr/bin/ordeal"
   for package in "$root$site"/*.dist-info; do
     [[ -n "$(find "$package" -iname 'LICEN[CS]E*' -type f)" ]] || { echo "make-base: there is no licence notice for ${package##*/}" >&2; exit 3; }
   done
   rm -rf "${root:?}$site/bin" "$root"/tmp/*
-  /usr/bin/python3 -m compileall -q -s "$root" -p / --invalidation-mode unchecked-hash "$root"/usr/lib/python3* >&2
+  python3 -m compileall -q -s "$root" -p / --invalidation-mode unchecked-hash "$root$python" >&2
   ln -s "$site/ordeal/_home/licenses" "$licenses/ordeal"
   ln -s "$site/ordeal/_home/bin/ordeal-broker" "$root/usr/bin/ordeal-broker"
   # Where Apache Kafka's image has its start, which Testcontainers calls.

@@ -39,7 +39,7 @@ jobs:
       # Build your application here.
 
       - name: Install Ordeal
-        run: |
+        run: |  # This needs Python 3.15 or later.
           python3 -m venv "$RUNNER_TEMP/ordeal"
           "$RUNNER_TEMP/ordeal/bin/pip" install -q "${ORDEAL_WHEEL:?set it to the URL of the wheel}"
           # Only this command goes on the PATH, so that your application still gets its own Python.

@@ -1,7 +1,7 @@
 # Tests your application in GitLab CI, on an ordinary runner. The merge request shows a failure's cause in its test summary, and
 # links to the report. Edit APP and OPTIONS, and set the variable ORDEAL_WHEEL to the wheel's URL.
 ordeal:
-  image: python:3.12-slim  # any image with Python 3.11 or later, glibc 2.28 or later, and your application's runtime
+  image: python:3.15-slim  # any image with Python 3.15 or later, glibc 2.28 or later, and your application's runtime
   variables:
     APP: ./service  # the command that starts one instance of your application
     OPTIONS: --promise at-least-once

@@ -48,11 +48,11 @@ def test_a_second_checkout_is_built_from_the_cache(tmp_path):
         (tmp_path / name).mkdir()
     first = built(copied(tmp_path / "first"), "ordeal_base", tmp_path / "cache")
     other = copied(tmp_path / "second")
-    for command in (["cmake", "--preset", "dev"], ["ninja", "-C", "build/dev", "ordeal_precompiled_plain"]):
+    for command in (["cmake", "--preset", "dev"], ["ninja", "-C", "build/dev", "ordeal_precompiled_plain-O2"]):
         subprocess.run(command, cwd=other, capture_output=True, check=True)
-    precompiled = other / "build/dev/precompiled/plain.pch"
+    precompiled = other / "build/dev/precompiled/plain-O2.h.gch"
     made = precompiled.stat()
-    precompiled.write_bytes(precompiled.read_bytes() + bytes(4))  # clang's output is not always reproducible
+    precompiled.write_bytes(precompiled.read_bytes() + bytes(4))  # GCC's output is not reproducible
     os.utime(precompiled, ns=(made.st_atime_ns, made.st_mtime_ns))
     second = built(other, "ordeal_base", tmp_path / "cache")
     assert int(first["cache_miss"]) > 0

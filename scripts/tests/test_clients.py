@@ -28,14 +28,14 @@ def program(folder, name: str, text: str) -> None:
 def test_without_java_the_message_names_debians_packages(nothing_installed):
     with pytest.raises(OrdealError) as found:
         clients.make_ready("java", "", Terminal())
-    assert "needs Java" in found.value.message and "openjdk-17-jdk-headless maven" in found.value.hint
+    assert "needs Java" in found.value.message and "JDK 25 and Maven" in found.value.hint
 
 
 def test_without_maven_too(nothing_installed):
     program(nothing_installed, "java", "exit 0")
     with pytest.raises(OrdealError) as found:
         clients.make_ready("java", "", Terminal())
-    assert "is built with Maven" in found.value.message and "maven" in found.value.hint
+    assert "is built with Maven" in found.value.message and "Maven" in found.value.hint
 
 
 def test_what_maven_says_is_shown_and_nothing_counts_as_built(nothing_installed):

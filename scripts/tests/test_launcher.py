@@ -125,7 +125,7 @@ def test_an_old_python_is_named(checkout: Checkout) -> None:
     (checkout.bin / "python3").write_text('#!/bin/sh\n[ "$1" = --version ] && echo Python 3.9.2\n')
     for argument in ("run", "--help"):
         done = checkout.run(argument)
-        assert done.returncode == 3 and "3.11 or later is needed, but python3 is Python 3.9.2" in done.stderr, done.stderr
+        assert done.returncode == 3 and "3.15 or later is needed, but python3 is Python 3.9.2" in done.stderr, done.stderr
 
 
 def test_without_dpkg_the_advice_can_be_followed(checkout: Checkout) -> None:
@@ -133,6 +133,6 @@ def test_without_dpkg_the_advice_can_be_followed(checkout: Checkout) -> None:
     for tool in ("bash", "dirname", "readlink", "mkdir", "awk", "grep"):
         (checkout.bin / tool).symlink_to(shutil.which(tool))
     done = checkout.run("run", PATH=str(checkout.bin))
-    assert done.returncode == 3 and "clang-19" in done.stderr, done.stderr
+    assert done.returncode == 3 and "lld-22" in done.stderr, done.stderr
     Path(done.stderr.partition("touch ")[2].partition(": ")[0]).touch()
     assert checkout.run("run", PATH=str(checkout.bin)).stdout == "ran run\n"

@@ -15,7 +15,7 @@ needs_python_tools = pytest.mark.skipif(
     not all(map(importlib.util.find_spec, ("ruff", "mypy"))), reason="ruff or mypy is missing; ./ordeal lint installs them"
 )
 needs_clang_tools = pytest.mark.skipif(
-    not all(map(shutil.which, ("clang-format-19", "clang-tidy-22"))),
+    not all(map(shutil.which, ("clang-format-22", "clang-tidy-22"))),
     reason="clang-format or clang-tidy is missing; ./ordeal lint installs them",
 )
 
@@ -34,7 +34,7 @@ target_compile_definitions(small PRIVATE SMALL=1)
 PRESETS = {
     "version": 5,
     "configurePresets": [
-        {"name": "lint", "generator": "Ninja", "binaryDir": "build/lint", "cacheVariables": {"CMAKE_CXX_COMPILER": "clang++-19"}}
+        {"name": "lint", "generator": "Ninja", "binaryDir": "build/lint", "cacheVariables": {"CMAKE_CXX_COMPILER": "clang++-22"}}
     ],
 }
 

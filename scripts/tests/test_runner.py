@@ -100,7 +100,7 @@ TEST_CASE("hangs" * doctest::timeout(5)) { pause(); }
 """
     project.write("broker/a_test.cpp", source)
     project.write("build/dev/tests.txt", "a_test broker/a_test.cpp\n")
-    subprocess.run(["clang++-19", "broker/a_test.cpp", DOCTEST_MAIN, "-o", "build/dev/a_test"], check=True)
+    subprocess.run(["g++", "broker/a_test.cpp", DOCTEST_MAIN, "-o", "build/dev/a_test"], check=True)
     code, outcomes, text = project.run()
     assert outcomes == {"passes, with; [odd] \\ signs": "passed", "fails": "failed", "is skipped": "skipped", "hangs": "failed"}
     assert code == 1 and "CHECK( 1 == 2 )" in text and "was running when its process timed out after 5 s" in text

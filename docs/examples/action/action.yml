@@ -6,7 +6,7 @@
 #       app: ./service
 #       options: --promise at-least-once --seed 1
 name: Ordeal
-description: Installs Ordeal and runs a trial. The verdict is the result of the step. Requires Python 3.11 or later.
+description: Installs Ordeal and runs a trial. The verdict is the result of the step. Requires Python 3.15 or later.
 
 inputs:
   wheel:

@@ -75,7 +75,7 @@ class Fields:
     amount: int
 
     @classmethod
-    def of(cls, number: int, keys: int, retiring: bool = False) -> "Fields":
+    def of(cls, number: int, keys: int, retiring: bool = False) -> Fields:
         """Keys are retired in turn, so that at any time some are new and some are near their end."""
         serial = serial_of(number)
         n, key = divmod(serial, keys)

@@ -22,7 +22,7 @@ SOURCE = paths.ROOT / "checker" / "porcupine"
 def go() -> str:
     found = shutil.which("go") or "/usr/local/go/bin/go"
     if not Path(found).is_file():
-        raise OrdealError("Porcupine needs Go, which is not installed", "apt-get install golang-go")
+        raise OrdealError("Porcupine needs Go, which is not installed", "install Go 1.27 or later")
     return found
 
 

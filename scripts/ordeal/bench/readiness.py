@@ -15,6 +15,7 @@ from ordeal import capacity
 REPORTED = 2 << 20  # a guest returns free memory to its host in blocks of this size, seconds after they are freed
 CALM_S, STALL_S = 2.5, 0.02  # the guest returns memory every two seconds
 HUGE_PAGES = Path("/sys/kernel/mm/transparent_hugepage")
+MADV_FREE = 8  # mmap lacks it if Python was built for an old glibc, as conda-forge's is
 _mappings: list[mmap.mmap] = []
 
 
@@ -36,7 +37,7 @@ def _touch(size: int, huge: bool) -> mmap.mmap:
     if huge and HUGE_PAGES.is_dir():
         memory.madvise(mmap.MADV_NOHUGEPAGE)  # otherwise the kernel merges them again
     for at in range(0, size, REPORTED):
-        memory.madvise(mmap.MADV_FREE, at + mmap.PAGESIZE, mmap.PAGESIZE)  # splits the huge page so that parts of it can be freed
+        memory.madvise(MADV_FREE, at + mmap.PAGESIZE, mmap.PAGESIZE)  # splits the huge page so that parts of it can be freed
         memory.madvise(mmap.MADV_DONTNEED, at + mmap.PAGESIZE, REPORTED - mmap.PAGESIZE)
     return memory
 

@@ -38,5 +38,5 @@ def _starved_s(pid: int) -> float:
     try:
         own = int(Path(f"/proc/{pid}/schedstat").read_text().split()[1]) / 1e9
         return own + sum(_starved_s(int(child)) for child in Path(f"/proc/{pid}/task/{pid}/children").read_text().split())
-    except (OSError, IndexError):  # it has exited, or the kernel does not count that
+    except OSError, IndexError:  # it has exited, or the kernel does not count that
         return 0

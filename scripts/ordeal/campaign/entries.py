@@ -45,7 +45,7 @@ class OfTrial(TypedDict, total=False):
     states: list[int]
     is_control: bool
     # For the regression suite, whose job has several cases.
-    cases: list["Entry"]
+    cases: list[Entry]
     name: str
     run: str
     attempts: int

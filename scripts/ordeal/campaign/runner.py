@@ -65,7 +65,7 @@ class Runner(contextlib.AbstractContextManager["Runner"]):
 
     def run(
         self, jobs: Iterable[Job], total: int = 0, trials: bool = False, timed: bool = True, refine: Callable[[Entry], None] | None = None
-    ) -> Generator[Entry, None, None]:
+    ) -> Generator[Entry]:
         """Yields outcomes as they arrive, or from the ledger. `refine` may change a new one before it is recorded.
 
         A job is taken only when it can start, so it may depend on earlier outcomes. Closing the generator ends the running jobs.

@@ -3,7 +3,6 @@
 import json
 from collections.abc import Sequence
 from pathlib import Path
-from typing import TypeVar
 
 from ordeal.arguments import shard_of
 from ordeal.campaign import findings
@@ -13,11 +12,10 @@ from ordeal.campaign.ledger import Ledger
 from ordeal.errors import usage
 from ordeal.terminal import count
 
-T = TypeVar("T")
 FILE, RESULTS = "soak.json", "results.jsonl"
 
 
-def of(shard: str | None, items: Sequence[T]) -> Sequence[T]:
+def of[T](shard: str | None, items: Sequence[T]) -> Sequence[T]:
     index, shards = (1, 1) if shard is None else shard_of(shard)
     if shard and shards > len(items):
         raise usage(f"--shard {shard}: there are only {len(items)} seeds or other items", "use fewer shards")

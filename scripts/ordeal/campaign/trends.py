@@ -26,7 +26,7 @@ class Summary:
     marks: Counter[str] = field(default_factory=Counter)
     recovery_s: dict[str, list[float]] = field(default_factory=lambda: defaultdict(list))  # by kind of fault
 
-    def add(self, other: "Summary") -> None:
+    def add(self, other: Summary) -> None:
         self.began = min(self.began, other.began)
         for name in ("trials", "simulations", "findings", "marks"):
             getattr(self, name).update(getattr(other, name))

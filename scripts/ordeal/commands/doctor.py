@@ -88,7 +88,7 @@ def _tools() -> list[Finding]:
             _tool("maven", EXTRA, "--target kafka needs --kafka-home, and --client java is unavailable", "mvn", "--version"),
         ]
     return [
-        _tool("clang 19", NEEDED, "this is the only supported compiler; g++ 12 miscompiles coroutines", "clang++-19", "--version"),
+        _tool("g++", NEEDED, "nothing can be built without GCC 16 or later", "g++", "--version"),
         _tool("cmake, ninja", NEEDED, "nothing can be built", "ninja", "--version"),
         _tool("ccache", WANTED, "rebuilds after a branch switch take minutes", "ccache", "--version"),
         _tool("kcat", EXTRA, "the kcat client test fails", "kcat", "-V"),

@@ -68,7 +68,7 @@ def _show_table(terminal: Terminal, commits: list[dict[str, Any]]) -> None:
         marks = str(row["marks"]["reached"] or "-")
         table.append((row["date"], row["commit"], tally(row["trials"]), tally(row["simulations"]), marks, recovery(row["recovery_s"])))
     widths = [max(map(len, column)) + 2 for column in zip(*table, strict=True)]
-    terminal.lines("".join(map(str.ljust, row, widths)).rstrip() for row in table)
+    terminal.lines("".join(map(str.ljust, row, widths, strict=True)).rstrip() for row in table)
 
 
 def _show_changes(terminal: Terminal, changes: dict[str, Any]) -> None:

@@ -206,7 +206,7 @@ class Campaign:
         write_all(self.directory, found)
         for table in tables(found).values():
             widths = [max(map(len, column)) + 2 for column in zip(*table, strict=True)]
-            terminal.lines(["", *("  " + "".join(map(str.ljust, row, widths)).rstrip() for row in table)])
+            terminal.lines(["", *("  " + "".join(map(str.ljust, row, widths, strict=True)).rstrip() for row in table)])
         terminal.lines(["", f"{headline(found)}  {found['conclusion']}"])
         terminal.lines(f"  {line}" for line in (found["sentence"], *titles(found), *found["notes"]))
         terminal.line(f"  report  {paths.shown(self.directory / 'compare.html')}")

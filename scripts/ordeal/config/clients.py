@@ -27,7 +27,7 @@ from ordeal.toolchain import java
 
 BUILT_IN = ("librdkafka", "native")
 SOURCES = paths.ROOT / "workloads" / "adapter"
-JAVA_PACKAGES = "apt-get install -y openjdk-17-jdk-headless maven"
+JAVA_PACKAGES = "install JDK 25 and Maven 3.10, or later releases"
 BUILD_S = 1200  # the first time Maven downloads its plugins too
 ARCHIVE, ARCHIVE_S = "classes.jsa", 20
 # Makes every class be loaded that a client needs to begin; nobody listens there.

@@ -30,9 +30,9 @@ class Plan:
     places: dict[str, str]  # "cluster.nodes": "plan.yaml:3:3"
     time_s: float | None = None
     needs_default_faults: bool = False
-    without_default_faults: "Plan | None" = None  # as it was written, if they have been added
+    without_default_faults: Plan | None = None  # as it was written, if they have been added
 
-    def with_faults_of(self, default: "Plan") -> "Plan":
+    def with_faults_of(self, default: Plan) -> Plan:
         faults = {key: default.fields[key] for key in ("steps", "random", "loss") if key in default.fields}
         minimum = self.fields["min_faults"] if "min_faults" in self.places else default.fields.get("min_faults", 0)
         fields = self.fields | faults | {"min_faults": minimum}

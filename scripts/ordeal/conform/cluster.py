@@ -52,7 +52,7 @@ class Cluster:
     ours = False
     brokers: dict[int, tuple[str, int]]
 
-    def __enter__(self) -> "Cluster":
+    def __enter__(self) -> Cluster:
         raise NotImplementedError
 
     def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None) -> None:
@@ -96,7 +96,7 @@ class External(Cluster):
         self._servers = endpoints(bootstrap)
         self.title = f"the cluster at {bootstrap}"
 
-    def __enter__(self) -> "External":
+    def __enter__(self) -> External:
         self.brokers = discover_brokers(self._servers, self._credentials.client.dial)
         return self
 
@@ -112,7 +112,7 @@ class Started(Cluster):
         self.directory, self.terminal = directory.resolve(), terminal
         self._opened = contextlib.ExitStack()
 
-    def __enter__(self) -> "Started":
+    def __enter__(self) -> Started:
         self.target.make_ready(self.terminal)
         self.title = self.target.title
         self.brokers = {node: self.target.endpoint(node) for node in self.target.nodes()}

@@ -229,7 +229,7 @@ def _at(values: Any, path: str) -> Any:
                 values = {str(one[name]): one for one in values}[wanted]
             else:
                 values = values[int(word)] if isinstance(values, list) else values[word]
-        except (KeyError, IndexError, TypeError, ValueError):
+        except KeyError, IndexError, TypeError, ValueError:
             return None
     return values
 

@@ -27,7 +27,7 @@ class Round:
     crashes: dict[str, str] = field(default_factory=dict)  # how the broker failed during a case
     is_broker_down: bool = False  # and it could not be restarted
 
-    def add(self, other: "Round") -> None:
+    def add(self, other: Round) -> None:
         self.title, self.took_s, self.is_broker_down = other.title, self.took_s + other.took_s, other.is_broker_down
         self.responses |= other.responses
         self.setup_failures |= other.setup_failures

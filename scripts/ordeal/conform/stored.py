@@ -20,7 +20,7 @@ class Stored:
         self.version = ""
         self._rows: dict[str, tuple[str, list[dict[str, Any]]]] = {}
 
-    def load(self) -> "Stored":
+    def load(self) -> Stored:
         try:
             with lzma.open(self._path, "rt") as file:
                 self.version = json.loads(file.readline())["version"]

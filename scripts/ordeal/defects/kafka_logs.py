@@ -5,7 +5,6 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from pathlib import Path
-from typing import TypeVar
 
 from ordeal.defects.finding import Finding
 
@@ -91,9 +90,6 @@ class RejectedFirstBatch(Event):
     records: int  # that the broker had from the producer, less those that have explained a reordering
 
 
-Kind = TypeVar("Kind", bound=Event)
-
-
 class KafkaLogs:
     """The logs may still be growing. It is not thread-safe."""
 
@@ -123,7 +119,7 @@ class KafkaLogs:
     def ids_with_skipped_markers(self) -> set[str]:
         return {one.transactional_id for one in self._events if isinstance(one, SkippedMarker)}
 
-    def before(self, finding: Finding, kind: type[Kind]) -> list[Kind]:
+    def before[Kind: Event](self, finding: Finding, kind: type[Kind]) -> list[Kind]:
         return [one for one in self._events if isinstance(one, kind) and _precedes(one, finding)]
 
     def _parse(self, node: str, position: int, line: str) -> Iterator[Event]:

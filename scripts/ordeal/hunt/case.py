@@ -47,12 +47,12 @@ class Case:
         section, _, key = path.rpartition(".")
         return (self.document.get(section, {}) if section else self.document).get(key)
 
-    def with_value(self, path: str, value: object) -> "Case":
+    def with_value(self, path: str, value: object) -> Case:
         section, _, key = path.partition(".")
         value = self.document.get(section, {}) | {key: value} if key else value
         return dataclasses.replace(self, document=self.document | {section: value})
 
-    def lasting(self, time_s: float) -> "Case":
+    def lasting(self, time_s: float) -> Case:
         return self.with_value("time", f"{math.ceil(time_s)}s")
 
     def command(self, file: Path) -> str:
@@ -64,7 +64,7 @@ class Case:
         (file := directory / "plans" / f"{self.digest}.yaml").write_text(self.text, encoding="utf-8")
         return options.of_command(f"{self.command(file)} --seed {seed}")
 
-    def as_control(self) -> "Case | None":
+    def as_control(self) -> Case | None:
         """Returns the same case for Ordeal's unmodified broker, unless it is one already."""
         targets.add_own_options(parser := argparse.ArgumentParser(add_help=False, allow_abbrev=False), for_trials=True)
         arguments = options.without(parser.parse_known_args(self.arguments)[1], "--target", "--mutate", "--durability", "--like")

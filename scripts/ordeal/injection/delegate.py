@@ -6,14 +6,11 @@ from collections.abc import Callable, Collection, Iterable, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 from ordeal.errors import OrdealError
 from ordeal.testbed.events import NemesisEvent
 from ordeal.testbed.nemesis import Nemesis
-
-Item = TypeVar("Item")
-Result = TypeVar("Result")
 
 
 @dataclass(frozen=True)
@@ -93,7 +90,7 @@ def with_environment(spawn: dict[str, Any], injectors: Iterable[Injector]) -> di
     return spawn
 
 
-def in_parallel(work: Callable[[Item], Result], items: Iterable[Item]) -> list[Result]:
+def in_parallel[Item, Result](work: Callable[[Item], Result], items: Iterable[Item]) -> list[Result]:
     every = list(items)
     with ThreadPoolExecutor(max(1, len(every))) as pool:
         return list(pool.map(work, every))

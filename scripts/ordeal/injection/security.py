@@ -186,7 +186,7 @@ class SecurityFaults(Injector):
         def attempt(at: admin.Endpoint) -> bool | None:
             try:
                 return probe(at)
-            except (OrdealError, OSError):
+            except OrdealError, OSError:
                 return None
 
         deadline = time.monotonic() + limit_s

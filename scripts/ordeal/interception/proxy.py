@@ -23,13 +23,13 @@ class Requests(NamedTuple):
 class ActiveRule:
     """Its attributes are those of the last refresh() or end(). It is thread-safe."""
 
-    def __init__(self, proxy: "Proxy", number: int):
+    def __init__(self, proxy: Proxy, number: int):
         self._proxy, self._number, self._lock, self._has_ended = proxy, number, threading.Lock(), False
         self.fired = self.first_fired_ns = 0
         self.requests: list[Values] = []
         self.unmatched: list[str] = []  # describes the other requests of its API
 
-    def refresh(self) -> "ActiveRule":
+    def refresh(self) -> ActiveRule:
         self._report(ends=False)
         return self
 

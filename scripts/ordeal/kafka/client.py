@@ -7,7 +7,7 @@ import threading
 import time
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import NamedTuple, Self, TypeVar
+from typing import NamedTuple, Self
 
 from ordeal.errors import OrdealError
 from ordeal.kafka import admin, codec, schema
@@ -17,7 +17,6 @@ from ordeal.kafka.error_codes import Error
 from ordeal.kafka.primitives import Malformed
 from ordeal.kafka.security import LoginFailed
 
-Row = TypeVar("Row")
 TIMEOUT_S = 20  # longer than any pause, so that a request is almost never left in flight
 METADATA_AGE_S = 0.03  # threads that poll the same topic share one request in this time
 NO_TOPIC_ID = "A" * 22
@@ -34,7 +33,7 @@ class Partition(NamedTuple):
         return f"{self.topic}/{self.number}"
 
 
-def rows_by_topic(rows: Iterable[tuple[tuple[str, int], Row]]) -> dict[str, list[Row]]:
+def rows_by_topic[Row](rows: Iterable[tuple[tuple[str, int], Row]]) -> dict[str, list[Row]]:
     """Groups a row per partition as requests list them."""
     topics: dict[str, list[Row]] = {}
     for (topic, _), row in rows:

@@ -35,7 +35,7 @@ class Range:
         return f"{self.first}-{'' if self.last == LAST else self.last}"
 
     @staticmethod
-    def parse(text: str) -> "Range":
+    def parse(text: str) -> Range:
         if text == "none":
             return Range()
         first, sign, last = text.partition("-")
@@ -55,7 +55,7 @@ class Field:
     tag: int = -1
     default: str = ""
     entity: str = ""  # such as topicName
-    fields: list["Field"] = field(default_factory=list)
+    fields: list[Field] = field(default_factory=list)
 
     @property
     def element(self) -> str:

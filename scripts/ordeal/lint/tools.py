@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 from ordeal import paths
 from ordeal.lint.files import Finding, is_cpp, is_python_test
 
-CLANG_FORMAT = ("clang-format-19",)
+CLANG_FORMAT = ("clang-format-22",)
 RUFF = (sys.executable, "-P", "-m", "ruff")  # -P prevents a file in the tree from shadowing the module
 MYPY = (sys.executable, "-P", "-m", "mypy")
 WRITERS = ("clang-format", "ruff check", "ruff format")  # these can fix their findings

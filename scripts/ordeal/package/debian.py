@@ -43,7 +43,7 @@ class System:
 
     @property
     def compiler(self) -> list[str]:
-        return ["clang-19", *([] if self.is_host else [f"--target={self.machine}-linux-gnu", f"--sysroot={self.root}"])]
+        return ["gcc"] if self.is_host else ["clang-22", f"--target={self.machine}-linux-gnu", f"--sysroot={self.root}"]
 
 
 HOST = System()

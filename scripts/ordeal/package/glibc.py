@@ -31,7 +31,8 @@ def lower_requirements(system: System, programs: Iterable[Path], directory: Path
     compat = directory / COMPAT
     libraries = list(directory.iterdir())
     source = Path(__file__).with_name("glibc_compat.c")
-    run(*system.compiler, "-fuse-ld=lld-19", "-O2", "-Wall", "-Werror", "-fPIC", "-shared", "-s", "-o", compat, source)
+    linker = [] if system.is_host else ["-fuse-ld=lld-22"]
+    run(*system.compiler, *linker, "-std=gnu23", "-O2", "-Wall", "-Werror", "-fPIC", "-shared", "-s", "-o", compat, source)
     run("patchelf", "--add-needed", "libpthread.so.0", "--add-needed", "libdl.so.2", compat)
     available = {name for file in (compat, system.libraries / "libc.so.6", system.libraries / "libm.so.6") for name in _old_symbols(file)}
     _drop_versions(compat, available)

@@ -41,7 +41,7 @@ uint32_t arc4random(void) {
 
 // The old counters have 32 bits, so they wrap at 4 GiB.
 struct mallinfo2 mallinfo2(void) {
-#pragma clang diagnostic ignored "-Wdeprecated-declarations"
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
   const struct mallinfo old = mallinfo();
 #define WIDENED(field) .field = (unsigned)old.field
   return (struct mallinfo2){WIDENED(arena),    WIDENED(ordblks), WIDENED(smblks),  WIDENED(hblks),

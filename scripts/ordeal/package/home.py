@@ -70,6 +70,8 @@ def _bundle(file: Path, directory: Path, system: System) -> list[Path]:
     """Makes the file load its libraries from the directory, and copies those that are missing there. Returns their originals."""
     run("patchelf", "--set-rpath", "$ORIGIN/../lib", file)
     places = [*map(Path, filter(None, os.environ.get("LD_LIBRARY_PATH", "").split(":") if system.is_host else ())), system.libraries]
+    if system.is_host:  # the compiler's runtime is newer than Debian's
+        places.insert(-1, Path(run(*system.compiler, "-print-file-name=libstdc++.so.6").strip()).resolve().parent)
     originals = []
     for soname in run("patchelf", "--print-needed", file).split():
         if GLIBC.match(soname) or (directory / soname).exists():

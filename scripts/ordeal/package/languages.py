@@ -87,7 +87,7 @@ def _compiled_extension() -> dict[str, bytes]:
         project = shutil.copytree(SOURCES / "java", Path(scratch, "java"))
         done = subprocess.run(["mvn", "-B", "-q", "compile"], cwd=project, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         if done.returncode != 0:
-            raise OrdealError("the JUnit extension could not be compiled", "it needs JDK 17 and Maven Central", detail=done.stdout)
+            raise OrdealError("the JUnit extension could not be compiled", "it needs JDK 25 and Maven Central", detail=done.stdout)
         return _files_in(project / "target" / "classes")
 
 

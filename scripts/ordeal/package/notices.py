@@ -19,6 +19,7 @@ from ordeal.package.debian import DATABASE, HOST, System, exit_on_error
 SHARE = Path("/usr/share")
 SOURCES = ("broker", "checker", "faults", "simulator", "testbroker", "workloads")
 INDEX = "README.txt"
+OF_GCC = re.compile(r"/lib/gcc/|/include/c\+\+/|/lib(stdc\+\+|gcc_s|atomic)\.so")  # GCC's headers and runtime, which need not be Debian's
 INTRODUCTION = """Third-party software
 
 Each entry names a component, the file in this directory that holds its notice, and where its source code is.
@@ -52,10 +53,21 @@ class Notices:
 
     def add_system_files(self, files: Iterable[Path], described_as: str = "") -> None:
         """Adds the Debian packages that own the files. The index lists the files by name, unless `described_as` sums them up."""
+        files = set(files)
+        if of_gcc := {file for file in files if OF_GCC.search(str(file)) and not self._is_packaged(file)}:
+            names = [described_as] if described_as else [file.name for file in of_gcc]
+            self.add_by_source_package(
+                "gcc", _dpkg(HOST, "-W", "-f=${source:Package}", "libgcc-s1"), "https://gcc.gnu.org/releases.html", names
+            )
+            files -= of_gcc
         origins = {file: self._system if file.is_relative_to(self._system.root) else HOST for file in files}
         for system in set(origins.values()):  # a cross build uses the headers of this machine's compiler
             for package, owned in _owners(system, [file for file, origin in origins.items() if origin == system]).items():
                 self._add_package(system, package, [described_as] if described_as else [file.name for file in owned])
+
+    def _is_packaged(self, file: Path) -> bool:
+        path = file.resolve()
+        return any(path.is_relative_to(system.root / "usr" / name) for system in (self._system, HOST) for name in ("include", "lib"))
 
     def add_all_packages(self) -> None:
         for package in _dpkg(self._system, "-W", "-f=${Package}\n").split():

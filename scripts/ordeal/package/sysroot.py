@@ -28,4 +28,4 @@ def _development_packages() -> list[str]:
     base = (paths.PACKAGE / "packages.txt").read_text().partition("\n[base]\n")[2].partition("\n[")[0]
     rows = [line.partition("#")[0].split() for line in base.splitlines()]
     column = 0 if platform.freedesktop_os_release().get("VERSION_ID") == "12" else -1
-    return [row[column] for row in rows if row and row[0].endswith("-dev") and "clang" not in row[0]]
+    return [row[column] for row in rows if row and row[0].endswith("-dev")]

@@ -33,7 +33,7 @@ class Source:
     command: Sequence[str] = ()  # of another build of the simulator
     files: dict[str, bytes] = dataclasses.field(default_factory=dict)  # that the options name
 
-    def with_files(self) -> "Source":
+    def with_files(self) -> Source:
         named = (name for flag, name in itertools.pairwise(self.options) if flag in ("--plan", "--scenario") and os.path.isfile(name))
         return dataclasses.replace(self, files={name: Path(name).read_bytes() for name in named})
 
@@ -41,10 +41,10 @@ class Source:
     def mutations(self) -> list[str]:
         return [word for pair in itertools.pairwise(self.options) if pair[0] == "--mutate" for word in pair]
 
-    def sometimes_twice(self, number: int) -> "Source":
+    def sometimes_twice(self, number: int) -> Source:
         return dataclasses.replace(self, flags=[*self.flags, "--twice"]) if number % TWICE_IN == 0 else self
 
-    def with_scenario(self, text: str, origin: str) -> "Source":
+    def with_scenario(self, text: str, origin: str) -> Source:
         return dataclasses.replace(self, options=self.mutations, seed=None, scenario=text, origin=origin, files={})
 
     def job(self) -> Job:

@@ -26,7 +26,7 @@ class Form(NamedTuple):
     def dimensions(self) -> list[str]:
         return [*choices.unusual(self.choices), *([] if self.variation == QUIET else [FAILOVER])]
 
-    def with_only(self, dimensions: Sequence[str]) -> "Form":
+    def with_only(self, dimensions: Sequence[str]) -> Form:
         left = {name: value for name, value in self.choices.items() if name in dimensions}
         return self._replace(variation=self.variation if FAILOVER in dimensions else QUIET, choices=left)
 

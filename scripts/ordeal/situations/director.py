@@ -9,7 +9,6 @@ import time
 import traceback
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
-from typing import TypeVar
 
 from ordeal.errors import OrdealError
 from ordeal.situations import catalog, composed
@@ -33,7 +32,6 @@ from ordeal.situations.search.schedule import GenerationSchedule
 from ordeal.situations.search.search import Search
 from ordeal.testbed.nemesis import Refused
 
-Result = TypeVar("Result")
 SERVED_SHARE = 0.6  # of the time, at least, the workload's writes are acknowledged
 CALM_START_S, CALM_START_MAX_S = 1, 4  # the walk learns how followers respond; beyond that, the first fault waits for the episodes
 CALM_SHARE = 2 / 3  # of the situations, whose first episode ends before the first fault; the others are slow, or wait for a fault
@@ -253,7 +251,7 @@ class Director:
         with contextlib.suppress(NotReached):  # the next round reports a cluster that does not respond
             rounds.recover(STALLED_MAX if self._schedule else 0)
 
-    def _patiently(self, step: Callable[[], Result]) -> Result:
+    def _patiently[Result](self, step: Callable[[], Result]) -> Result:
         """Repeats a step for as long as the brokers are too busy to respond."""
         while not self._cluster.faults.over.is_set():
             with contextlib.suppress(NoValidResponse):

@@ -132,7 +132,7 @@ def read_events(run: Path) -> list[Event]:
                 Finding.of_row(event)
             elif valid and "choices" in event:
                 valid = _are_choices(event["choices"], is_offer=event["event"] == "offered")
-        except (ValueError, LookupError, TypeError, RecursionError):
+        except ValueError, LookupError, TypeError, RecursionError:
             valid = False
         if valid:
             events.append(event)

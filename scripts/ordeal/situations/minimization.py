@@ -4,17 +4,15 @@ import functools
 import itertools
 import math
 from collections.abc import Callable
-from typing import TypeVar
 
 from ordeal.situations.composed import END, IDLE, INSTANT
 
-Item = TypeVar("Item")
 REPETITIONS_MAX, ATTEMPTS_MAX = 6, 3  # of the original round, and of a candidate
 EXPECTED = 3  # violations within the attempts of a candidate
 REQUIRED_MIN, REQUIRED_MAX = 2, 4  # one may be luck, and a much weaker round would be unreliable
 
 
-def minimal(items: list[Item], holds: Callable[[list[Item]], bool], singly: bool = False) -> list[Item]:
+def minimal[Item](items: list[Item], holds: Callable[[list[Item]], bool], singly: bool = False) -> list[Item]:
     """Delta debugging in one pass per size: it removes everything, halves, quarters and so on, beginning at the end."""
     size = 1 if singly else len(items)
     while size and items:

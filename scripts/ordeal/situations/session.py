@@ -6,7 +6,6 @@ import time
 from collections import defaultdict, deque
 from collections.abc import Callable, Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
-from typing import TypeVar
 
 from ordeal.defects.finding import Finding
 from ordeal.kafka import codec, versions
@@ -19,7 +18,6 @@ from ordeal.situations.cluster import Cluster
 from ordeal.situations.outcomes import NotReached, NoValidResponse, Overdue, Unsupported, Violation, require
 from ordeal.situations.replies import Exchange, Reply
 
-Result = TypeVar("Result")
 STALL_S = 15  # without progress, after the cluster has recovered from the last fault
 STALL_ATTEMPTS = 30  # in that time, so that a stall of the whole machine does not count
 LONG_STALL_S, LONG_STALL_ATTEMPTS = 45, 5  # if each attempt waits for a timeout
@@ -79,10 +77,10 @@ class Session:
         if self.is_cancelled():
             raise NotReached("its time was up")
 
-    def in_background(self, work: Callable[[], Result]) -> Future[Result]:
+    def in_background[Result](self, work: Callable[[], Result]) -> Future[Result]:
         return self._threads.submit(work)
 
-    def until(
+    def until[Result](
         self,
         done: Callable[[], Result | None],
         stalled: Exception,
@@ -109,7 +107,7 @@ class Session:
             pause = min(2 * pause, LONGEST_PAUSE_S * cluster.time_scale)
         return result
 
-    def until_configured(self, done: Callable[[], Result | None], missing: str) -> Result:
+    def until_configured[Result](self, done: Callable[[], Result | None], missing: str) -> Result:
         """Waits for an effect that needs the trial's broker settings or permissions, which other clusters may lack."""
         cluster = self.cluster
         if cluster.has_short_timers:
@@ -123,7 +121,7 @@ class Session:
 
         return self.until(done_in_time, NotReached(missing))
 
-    def during_faults(self, found: Callable[[], Result | None], what: str) -> Result:
+    def during_faults[Result](self, found: Callable[[], Result | None], what: str) -> Result:
         """Waits for something that only a round of faults brings about."""
         self.cluster.activity.at_work.discard(self.name)
         while not self.cluster.faults.over.is_set():

@@ -187,7 +187,7 @@ def owner(pid: int) -> str:
     """Identifies a process uniquely, by its pid and start time."""
     try:
         return f"{pid}-{Path(f'/proc/{pid}/stat').read_text().rpartition(')')[2].split()[19]}"
-    except (OSError, IndexError):
+    except OSError, IndexError:
         return f"{pid}-gone"
 
 

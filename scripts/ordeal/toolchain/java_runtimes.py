@@ -68,7 +68,7 @@ def _candidates() -> Iterator[Path]:
 def _inspect(program: Path) -> Runtime | None:
     try:
         done = subprocess.run([program.absolute(), "-version"], capture_output=True, text=True, errors="replace", timeout=VERSION_TIMEOUT_S)
-    except (OSError, subprocess.TimeoutExpired):
+    except OSError, subprocess.TimeoutExpired:
         return None
     found = re.search(r'version "(\d[^"]*)"', done.stderr + done.stdout)
     return Runtime(str(program.absolute()), found[1]) if found else None

@@ -1,14 +1,11 @@
 """Selects the bugs that `--bug` names."""
 
 from collections.abc import Callable, Sequence
-from typing import TypeVar
 
 from ordeal.errors import meant, usage
 
-Bug = TypeVar("Bug")
 
-
-def select(bugs: Sequence[Bug], name: str | None, names_of: Callable[[Bug], Sequence[str]], problem: str) -> list[Bug]:
+def select[Bug](bugs: Sequence[Bug], name: str | None, names_of: Callable[[Bug], Sequence[str]], problem: str) -> list[Bug]:
     """Ignores case, and returns all bugs if there is no name. The first name of a bug is its id."""
     chosen = [bug for bug in bugs if name is None or name.lower() in map(str.lower, names_of(bug))]
     if not chosen:

@@ -1,8 +1,5 @@
 """Runs third-party clients in groups of the consumer protocol (KIP-848), and in groups that migrate to it and back while reading."""
 
-import re
-import subprocess
-
 import pytest
 from cluster import Cluster
 from harness import until
@@ -74,10 +71,7 @@ def test_a_classic_group_migrates_and_returns_while_it_reads(quick, client):
 
 @pytest.mark.long
 def test_java_librdkafka_and_franz_go_share_a_consumer_group(quick):
-    version = re.search(r"go1\.(\d+)", subprocess.run(["go", "version"], capture_output=True, text=True, check=True).stdout)
-    if int(version[1]) < 21:  # later versions download the Go version that a module requires
-        pytest.skip("a franz-go with the consumer protocol needs a newer Go than this")
-    program = built_with_go("franz-consumer", "-modfile=current.mod", "-tags=consumer_protocol")
+    program = built_with_go("franz-consumer", "-tags=consumer_protocol")
     group = Group(quick, "three")
     franz = group.add(Franz(program, quick, group.name, group.name), "CONSUMER")
     java = group.add(Adapted("java", quick, group.name, group.name, CONSUMER), "CONSUMER")

@@ -103,7 +103,7 @@ def built_with_go(name: str, *words: str) -> Path:
     """Go's own client fetches the module once, by go.sum."""
     program = paths.BUILD / "adapters" / name
     go = shutil.which("go")
-    assert go, "there is no Go here: apt-get install -y golang-go"
+    assert go, "there is no Go here"
     done = subprocess.run([go, "build", "-buildvcs=false", *words, "-o", str(program), "."], cwd=GO, capture_output=True, text=True, timeout=BUILD_S, env={**os.environ, "GOFLAGS": "-mod=readonly"})
     assert done.returncode == 0, done.stdout + done.stderr
     return program

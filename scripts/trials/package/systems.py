@@ -13,9 +13,9 @@ from harness import ROOT
 
 from ordeal import paths
 from ordeal.locks import locked
+from ordeal.package import debian, interpreter
 
 OLD_GLIBC, UNPRIVILEGED_UID = "glibc-2.28", 65534
-PYTHONS = {OLD_GLIBC: "3.11", "bookworm": "3.11", "trixie": "3.13"}
 OLDEST = "bookworm" if platform.libc_ver()[1] <= "2.36" else "trixie"  # the oldest Debian that can run a wheel built here
 # This uses pivot_root, because a process in a chroot cannot create a user namespace.
 ENTER = """set -e; root=$1; shift
@@ -31,7 +31,7 @@ def audit(wheel: Path) -> str:
 def made(suite: str, package: str) -> Path:
     if os.geteuid() != 0:
         pytest.skip("only root can unpack a system")
-    directory = paths.cache_dir() / "systems" / f"{suite}-{package}"
+    directory = paths.cache_dir() / "systems" / f"{suite}-{package}-python{interpreter.VERSION}"
     with locked(directory):
         if not (directory / "root").is_dir():
             new = directory / "new"
@@ -41,6 +41,7 @@ def made(suite: str, package: str) -> Path:
             else:
                 debootstrap = ["unshare", "-m", "mmdebstrap", "--variant=minbase", f"--include={package}", suite, new]
                 subprocess.run(debootstrap, check=True, stdin=subprocess.DEVNULL)
+            interpreter.install(debian.System(new))
             new.rename(directory / "root")
     return directory / "root"
 
@@ -49,25 +50,26 @@ def make_with_old_glibc(root: Path) -> None:
     """conda-forge has the C library of AlmaLinux 8, and programs that run on it."""
     if not shutil.which("micromamba") or platform.machine() != "x86_64":
         pytest.skip("the old glibc comes from conda-forge, for x86-64")
-    packages = ["sysroot_linux-64=2.28", f"python={PYTHONS[OLD_GLIBC]}", "bash", "coreutils", "util-linux"]
+    packages = ["sysroot_linux-64=2.28", "bash", "coreutils", "util-linux"]
     create = ["micromamba", "create", "-qy", "--always-copy", "-p", root / "usr", "--relocate-prefix=/usr", "-c", "conda-forge"]
     subprocess.run([*create, *packages], check=True)
     for name in ("dev", "etc", "mnt", "proc", "tmp", "usr/local/bin"):
         (root / name).mkdir(parents=True)
     (root / "tmp").chmod(0o1777)
+    (root / "usr" / "bin" / "python3").unlink(missing_ok=True)  # util-linux depends on an older one
     (root / "usr" / "bin" / "sh").symlink_to("bash")
     (root / "bin").symlink_to("usr/bin")
     (root / "lib64").symlink_to("usr/x86_64-conda-linux-gnu/sysroot/lib64")
 
 
 class System:
-    """A minimal system with one additional package. /wheels contains the wheel, its dependencies and those of the tests."""
+    """A minimal system with Python and one additional package. /wheels contains the wheel, its dependencies and those of the tests."""
 
-    def __init__(self, directory: Path, wheel: Path, suite: str = OLDEST, package: str = "python3-venv"):
+    def __init__(self, directory: Path, wheel: Path, suite: str = OLDEST, package: str = "bash"):
         self.root, self.wheel = directory / "root", f"/wheels/{wheel.name}"
         subprocess.run(["cp", "-a", made(suite, package), self.root], check=True)
-        download = ["download", "-q", "--only-binary=:all:", f"--python-version={PYTHONS[suite]}", "-d", self.root / "wheels"]
-        subprocess.run([sys.executable, "-m", "pip", *download, wheel, "pip", "pytest", "confluent-kafka"], check=True)
+        download = ["download", "-q", "--only-binary=:all:", f"--python-version={interpreter.VERSION}", "-d", self.root / "wheels"]
+        subprocess.run([sys.executable, "-m", "pip", *download, wheel, "pip", "pipx", "pytest", "confluent-kafka"], check=True)
         shutil.copy(unprivileged.__file__, self.root)
 
     def add_service(self, *arguments: str) -> None:

@@ -98,7 +98,7 @@ def test_an_unreadable_verdict_is_reported_with_its_reason(tmp_path, content, re
 @pytest.mark.parametrize("call", ["send_offsets_to_transaction", "commit_transaction"])
 def test_a_call_that_never_returns_blocks_a_worker_but_not_the_verdict(call):
     command = [
-        "clang-19",
+        "gcc",
         "-shared",
         "-fPIC",
         f"-DNAME=rd_kafka_{call}",

@@ -19,14 +19,14 @@ SHELL = Path("/bin/bash")
 
 
 def library(file, code="int answer(void) { return 42; }"):
-    subprocess.run(["clang-19", "-shared", "-fPIC", "-x", "c", "-", "-o", file], input=code, text=True, check=True)
+    subprocess.run(["gcc", "-shared", "-fPIC", "-x", "c", "-", "-o", file], input=code, text=True, check=True)
     return file
 
 
 def test_a_library_of_unknown_origin_fails_the_wheel(tmp_path, monkeypatch):
     (tmp_path / "bin").mkdir()
     library(tmp_path / "libunknown.so")
-    link = ["clang-19", "-x", "c", "-", f"-L{tmp_path}", "-lunknown", "-o", tmp_path / "bin" / "program"]
+    link = ["gcc", "-x", "c", "-", f"-L{tmp_path}", "-lunknown", "-o", tmp_path / "bin" / "program"]
     subprocess.run(link, input="int answer(void); int main(void) { return answer(); }", text=True, check=True)
     monkeypatch.setenv("ORDEAL_BIN", str(tmp_path / "bin"))
     monkeypatch.setenv("LD_LIBRARY_PATH", str(tmp_path))
@@ -83,7 +83,10 @@ def test_the_image_has_the_licences_of_the_system(tmp_path, wheel):
     subprocess.run([ROOT / "compose" / "make-base.sh", tmp_path], env=os.environ | {"ORDEAL_WHEEL": str(wheel)}, check=True)
     with tarfile.open(tmp_path / "root.tar") as image:
         index = image.extractfile("./usr/share/licenses/system/README.txt").read().decode()
-        assert all(f"apt-get source {source}" in index for source in ("glibc=", "bash=", "dash=", "coreutils=", "python3."))
+        assert all(f"apt-get source {source}" in index for source in ("glibc=", "bash=", "dash=", "coreutils="))
+        assert (
+            b"PYTHON SOFTWARE FOUNDATION" in image.extractfile(next(one for one in image if "licenses/python/python_3" in one.name)).read()
+        )
         assert image.getmember("./usr/share/licenses/system/common-licenses/GPL-3").size > 30_000
         assert image.getmember(f".{image.getmember('./usr/share/licenses/ordeal').linkname}/README.txt").size
 

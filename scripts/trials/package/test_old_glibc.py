@@ -24,7 +24,7 @@ def system(wheel, tmp_path_factory):
 
 @pytest.mark.ci
 def test_every_symbol_is_bound(system):
-    script = 'for program in ordeal/lib/python3.11/*/ordeal/_home/bin/ordeal-*; do LD_TRACE_LOADED_OBJECTS=1 "$program"; done'
+    script = 'for program in ordeal/lib/python3.15/*/ordeal/_home/bin/ordeal-*; do LD_TRACE_LOADED_OBJECTS=1 "$program"; done'
     output = system.run_unprivileged(script, LD_BIND_NOW="1", LD_WARN="1")  # as `ldd -r` does
     assert output.count(glibc.COMPAT + " =>") == len(home.PROGRAMS) and "undefined" not in output and "not found" not in output, output
 

@@ -12,7 +12,7 @@ from pathlib import Path
 import confluent_kafka
 import pytest
 from harness import ROOT, ordeal, told
-from systems import OLDEST, PYTHONS, UNPRIVILEGED_UID, System, audit
+from systems import OLDEST, UNPRIVILEGED_UID, System, audit
 
 from ordeal import cli
 
@@ -100,39 +100,31 @@ def test_the_fixtures_serve_a_teams_own_tests(system):
 
 @pytest.mark.long
 @pytest.mark.parametrize(
-    ("package", "install"), [("pipx", "pipx install"), ("python3", "/uv tool install --offline --no-index -f /wheels")]
+    ("tool", "install"),
+    [
+        ("pipx", "python3 -m venv pipx; pipx/bin/pip install pipx; pipx/bin/pipx install"),
+        ("uv", "/uv tool install --offline --no-index -f /wheels"),
+    ],
 )
-def test_pipx_and_uv_install_it(wheel, tmp_path, package, install):
-    system = System(tmp_path, wheel, package=package)
+def test_pipx_and_uv_install_it(wheel, tmp_path, tool, install):
+    system = System(tmp_path, wheel)
     shutil.copy(Path(sys.executable).with_name("uv"), system.root)
     assert "PASS" in system.run(
         f"cd; {install} {system.wheel}; .local/bin/ordeal run --time 1s --plan none --workload log", user=UNPRIVILEGED_UID
     )
     advice = system.run("cd; .local/bin/ordeal run --client python", 3, user=UNPRIVILEGED_UID)
-    assert ("pipx inject" if package == "pipx" else "uv pip install") in advice
+    assert ("pipx inject" if tool == "pipx" else "uv pip install") in advice
 
 
 @pytest.mark.long
 def test_a_build_from_source_names_the_missing_packages(wheel, tmp_path):
     system = System(tmp_path, wheel)
     subprocess.run(
-        [
-            sys.executable,
-            "-m",
-            "pip",
-            "download",
-            "-q",
-            "--only-binary=:all:",
-            f"--python-version={PYTHONS[OLDEST]}",
-            "-d",
-            system.root / "wheels",
-            *build_needs(),
-        ],
-        check=True,
+        [sys.executable, "-m", "pip", "download", "-q", "--only-binary=:all:", "-d", system.root / "wheels", *build_needs()], check=True
     )
     shutil.copytree(ROOT, system.root / "clone", ignore=shutil.ignore_patterns(".*", "build", "runs", "dist"))
     output = system.run("python3 -m venv /venv; /venv/bin/pip install /clone", 1, CI="true")
-    assert "apt-get install -y --no-install-recommends clang-19" in output
+    assert "apt-get install -y --no-install-recommends lld-22" in output
 
 
 def build_needs():

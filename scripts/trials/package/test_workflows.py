@@ -87,7 +87,7 @@ def test_the_action_ends_with_the_verdict(system, acks, code, word):
 
 @pytest.mark.long
 def test_the_action_keeps_the_environment_through_sudo(wheel, tmp_path):
-    system = System(tmp_path, wheel, package="python3-venv,sudo")
+    system = System(tmp_path, wheel, package="sudo")
     system.run("useradd -m -u 1001 runner; echo 'runner ALL=(ALL) NOPASSWD:ALL' > /etc/sudoers.d/runner; mkdir -m 777 /job")
     (system.root / "job" / "only-on-the-path").write_text("#!/bin/sh\nenv -0 > /job/$$ && mv /job/$$ /job/environment\n")
     (system.root / "job" / "only-on-the-path").chmod(0o755)

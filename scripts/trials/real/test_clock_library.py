@@ -53,7 +53,7 @@ int main(void) {
 
 def compiler(c_library, directory):
     if c_library != "glibc 2.17":
-        return ["musl-gcc" if c_library == "musl" else shutil.which("cc") or "clang"]
+        return ["musl-gcc" if c_library == "musl" else "gcc"]
     if not shutil.which("micromamba") or platform.machine() != "x86_64":
         pytest.skip("the old glibc comes from conda-forge, for x86-64")
     subprocess.run(["micromamba", "create", "-qy", "-p", directory / "old", "-c", "conda-forge", "sysroot_linux-64=2.17"], check=True)

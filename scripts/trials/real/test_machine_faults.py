@@ -63,7 +63,7 @@ def test_the_verdict_counts_what_a_power_failure_loses_from_the_page_cache(tmp_p
 @pytest.mark.long
 def test_a_broker_whose_fsync_does_nothing_fails_with_default_settings(tmp_path):
     library = tmp_path / "nosync.so"
-    subprocess.run(["clang-19", "-shared", "-fPIC", "-x", "c", "-", "-o", library], input=NO_FSYNC, text=True, check=True)
+    subprocess.run(["gcc", "-shared", "-fPIC", "-x", "c", "-", "-o", library], input=NO_FSYNC, text=True, check=True)
     method = f"def node(self, run, n): return super().node(run, n) | {{'env': {{'LD_PRELOAD': '{library}'}}}}"
     done = run_plan(tmp_path, ALL_LOSE_POWER, *changed_target(tmp_path, method))
     assert done.returncode == 1 and row(verdict(tmp_path), "lost-write")["status"] == "violated", told(done)

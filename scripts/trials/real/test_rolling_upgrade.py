@@ -42,6 +42,7 @@ def released_broker(commit):
         tree.mkdir(parents=True, exist_ok=True)
         subprocess.run(["tar", "-x", "-C", tree], input=archive.stdout, check=True)
     configure = ("--preset", "dev", "-DBUILD_TESTING=OFF", "-DCMAKE_CXX_FLAGS_RELWITHDEBINFO=-O0")  # the quickest to build
+    configure += ("-DCMAKE_C_COMPILER=clang-22", "-DCMAKE_CXX_COMPILER=clang++-22")  # these releases build only with Clang
     for arguments in (configure, ("--build", "build/dev", "-j2", "--target", "ordeal-broker")):
         done = subprocess.run(["cmake", *arguments], cwd=tree, capture_output=True, text=True)
         assert done.returncode == 0, done.stdout + done.stderr

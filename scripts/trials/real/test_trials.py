@@ -6,6 +6,7 @@ import pwd
 import shutil
 import signal
 import subprocess
+import sys
 import threading
 import time
 
@@ -162,7 +163,7 @@ def test_without_root_the_same_trial_runs_in_a_user_namespace(tmp_path):
             parent.chmod(parent.stat().st_mode | 0o011)
     env = environment(home / "runs", ORDEAL_BIN=str(home / "bin"), HOME=str(home), PYTHONDONTWRITEBYTECODE="1",
                       PYTHONPATH=f"{home / 'scripts'}:{home}:{_site_packages()}")
-    words = ["setpriv", f"--reuid={NOBODY.pw_uid}", f"--regid={NOBODY.pw_gid}", "--clear-groups", "/usr/bin/python3", *command()[1:], "run",
+    words = ["setpriv", f"--reuid={NOBODY.pw_uid}", f"--regid={NOBODY.pw_gid}", "--clear-groups", os.path.realpath(sys.executable), *command()[1:], "run",
              "--seed", "2", *UNTIL_CHECKED, *LIGHT, "--plan", "partitions"]
     done = subprocess.run(words, capture_output=True, text=True, env=env, cwd=home, timeout=200)
     assert done.returncode == 0, told(done)

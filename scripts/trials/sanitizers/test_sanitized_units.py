@@ -40,7 +40,7 @@ def test_unit_tests(program):
 def test_unit_tests_that_start_threads_have_no_data_race(tmp_path):
     """A simulated cluster runs on one thread. Only RocksDB and the checker start others there, and their own tests run here."""
     library, includes = tmp_path / "threads.so", Sources().used_by
-    subprocess.run(["clang-19", "-shared", "-fPIC", "-x", "c", "-", "-o", library], input=EXIT_AT_THE_FIRST_THREAD, text=True, check=True)
+    subprocess.run(["gcc", "-shared", "-fPIC", "-x", "c", "-", "-o", library], input=EXIT_AT_THE_FIRST_THREAD, text=True, check=True)
     candidates = [(program, source) for program, source in SOURCES if "simulator/trial/sim_cluster.h" not in reachable([source], includes)]
     plain = build("dev", *dict(candidates))
     threaded = [(program, source) for program, source in candidates if run(plain / program, source, LD_PRELOAD=str(library)).returncode]

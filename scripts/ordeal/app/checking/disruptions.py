@@ -31,7 +31,7 @@ class Disruption:
     of_service: bool = False
     outcome: str = ""  # of app.request, as in its evidence
 
-    def begins_during(self, other: "Disruption") -> bool:
+    def begins_during(self, other: Disruption) -> bool:
         return other.from_ns <= self.from_ns <= other.to_ns and bool({*self.instances} & {*other.instances})
 
 

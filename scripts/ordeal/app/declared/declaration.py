@@ -102,7 +102,7 @@ class App:
         self._values: dict[tuple[str, str, str], Values] = {}
 
     @classmethod
-    def of(cls, stored: dict[str, Any]) -> "App":
+    def of(cls, stored: dict[str, Any]) -> App:
         """Restores the result of dataclasses.asdict(), which a trial's spec contains."""
         app = cls(**stored)
         app.inputs, app.outputs = [Source(**one) for one in stored["inputs"]], [Destination(**one) for one in stored["outputs"]]

@@ -106,7 +106,7 @@ def _scalar(text: str) -> Scalar:
     scalar = Scalar(text)
     try:
         scalar.value = json.loads(text)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         scalar.value = text
     return scalar
 

@@ -38,7 +38,7 @@ def anywhere(record: Record) -> list[int] | None:
 def json_of(record: Record) -> object:
     try:
         return json.loads(record.value or b"")
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return None
 
 
@@ -69,7 +69,7 @@ def _by_function(function: Callable[[Record], Any]) -> Matcher:
         found = function(record)
         try:
             numbers = [wide_id(int(one)) for one in (found if isinstance(found, list | tuple | set) else [found])]
-        except (TypeError, ValueError, OverflowError):
+        except TypeError, ValueError, OverflowError:
             return None
         return list(dict.fromkeys(numbers)) if all(map(is_id, numbers)) else None
 

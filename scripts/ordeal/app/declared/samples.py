@@ -33,11 +33,11 @@ class Sample:
     def has_id(self) -> bool:
         return any(HAS_ID.search(text) for text in (self.value, self.key or "", *self.headers.values()))
 
-    def mapped(self, change: Callable[[str], str]) -> "Sample":
+    def mapped(self, change: Callable[[str], str]) -> Sample:
         headers = {name: change(text) for name, text in self.headers.items()}
         return replace(self, value=change(self.value), key=self.key and change(self.key), headers=headers)
 
-    def filled(self, fields: Fields) -> "Sample":
+    def filled(self, fields: Fields) -> Sample:
         def text_of(found: re.Match[str]) -> str:
             name = found[1] or found[2] or found[3]
             return str(narrow_id(fields.id) if name == "id:int32" else getattr(fields, name.partition(":")[0]))

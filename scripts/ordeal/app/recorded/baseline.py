@@ -55,7 +55,7 @@ class Outputs:
     contents: dict[int, list[str]] = field(default_factory=lambda: defaultdict(list))  # by input
 
     @classmethod
-    def of(cls, app: App, evidence: Evidence, to: int, outputs: list[tuple[int, Record]]) -> "Outputs":
+    def of(cls, app: App, evidence: Evidence, to: int, outputs: list[tuple[int, Record]]) -> Outputs:
         found, visible = cls(), [(at, record) for at, record in outputs if record.batch.outcome in VISIBLE]
         owned = [(number, record) for at, record in visible for number in evidence.outputs[at].ids or ()]
         for group in keys.grouped(app, evidence, visible).values() if app.outputs[to].match == BY_CONTENT else ():

@@ -36,7 +36,7 @@ class Inferred:
     board: Path
 
     @classmethod
-    def of(cls, first: AppPhases) -> "Inferred":
+    def of(cls, first: AppPhases) -> Inferred:
         inferred = first.collector.interpolated, first.warmup.filtered, first.warmup.repeating
         counts = first.feed.warm_rate, first.feed.taken, first.warmup.outputs
         return cls(App.of(asdict(first.app)), *counts, *inferred, first.board.steps, first.board.file)

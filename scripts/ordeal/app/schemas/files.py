@@ -14,7 +14,7 @@ KINDS = {".avsc": "AVRO", ".proto": "PROTOBUF", ".json": "JSON"}
 class SchemaFile(NamedTuple):
     kind: str
     text: str
-    imports: dict[str, "SchemaFile"]  # by the names that the text uses
+    imports: dict[str, SchemaFile]  # by the names that the text uses
 
     def references(self) -> dict[str, str]:
         """Returns the texts of all imports, each after those that it needs."""

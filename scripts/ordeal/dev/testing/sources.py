@@ -5,7 +5,6 @@ import functools
 import re
 from collections.abc import Callable, Iterable, Iterator
 from pathlib import PurePosixPath
-from typing import TypeVar
 
 import ordeal
 from ordeal import checkout, paths
@@ -15,7 +14,6 @@ PRODUCT = (PACKAGE, "reports/")  # the latter is imported as ordeal.reports
 LOADED_BY_NAME = (f"{PACKAGE}commands/", f"{PACKAGE}targets/")
 CPP = (".cpp", ".h")
 
-Node = TypeVar("Node")
 
 _INCLUDE = re.compile(r'^#include "(.+?)"', re.MULTILINE)
 _PROGRAM = re.compile(r"ordeal_program\((\S+) ([\w.]+)")
@@ -31,7 +29,7 @@ def part_of(file: str) -> str:
     return f"{PurePosixPath(file).parent}/" if file.endswith(CPP) else file
 
 
-def reachable(starts: Iterable[Node], successors: Callable[[Node], Iterable[Node]]) -> set[Node]:
+def reachable[Node](starts: Iterable[Node], successors: Callable[[Node], Iterable[Node]]) -> set[Node]:
     found, waiting = set(), list(starts)
     while waiting:
         if (node := waiting.pop()) not in found:

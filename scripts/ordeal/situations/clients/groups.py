@@ -20,7 +20,7 @@ REJOIN = (Error.REBALANCE_IN_PROGRESS, Error.ILLEGAL_GENERATION, Error.UNKNOWN_M
 class Member:
     commit_version: int | None = None
 
-    def __init__(self, group: "Group", name: str, instance: str | None = None):
+    def __init__(self, group: Group, name: str, instance: str | None = None):
         self.name, self.instance = name, instance
         self.id, self.epoch = "", 0  # with the classic protocol, the epoch is the generation
         self.owned: frozenset[int] = frozenset()

@@ -66,7 +66,7 @@ class Case(NamedTuple):
     def is_disturbance(self, step: Step) -> bool:
         return step.verb not in self.clients.OPERATIONS
 
-    def undisturbed(self) -> "Case":
+    def undisturbed(self) -> Case:
         return self._replace(steps=tuple(step for step in self.steps if not self.is_disturbance(step)), shape={}, tail=())
 
     def needs_restart(self) -> bool:

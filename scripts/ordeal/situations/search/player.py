@@ -218,7 +218,7 @@ class Players:
         self.cluster = self._reference = cluster
         self._numbers = itertools.count(1)
 
-    def compared_with(self, reference: Cluster) -> "Players":
+    def compared_with(self, reference: Cluster) -> Players:
         """Returns players whose plain runs are on another cluster."""
         players = copy.copy(self)
         players._reference = reference

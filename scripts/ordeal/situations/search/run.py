@@ -23,7 +23,7 @@ from ordeal.situations.cluster import Cluster
 from ordeal.situations.episode import Episode
 from ordeal.situations.outcomes import NotReached, Overdue
 from ordeal.situations.replies import Exchange, Reply
-from ordeal.situations.session import STALL_S, Result
+from ordeal.situations.session import STALL_S
 
 View = dict[str, Any]  # a response without anything that may differ between two runs
 SETTLE_S = 3  # for an effect to become visible, or for a new leader or a late broker to return the expected response to a read
@@ -166,7 +166,7 @@ class Run(Episode):
             pause_s = min(2 * pause_s, 0.25)
         return True
 
-    def until(
+    def until[Result](
         self,
         done: Callable[[], Result | None],
         stalled: Exception,

@@ -45,7 +45,7 @@ class Member:
         self.pid, self.addresses, self.peers = found["pid"], found["addresses"], [(peer, port) for peer, port in found["peers"]]
         self.ports = found["ports"] or self.ports
 
-    def unique_addresses(self, members: list["Member"]) -> list[str]:
+    def unique_addresses(self, members: list[Member]) -> list[str]:
         """Leaves out addresses that several hosts have, such as that of Docker's bridge."""
         others = {address for other in members if other is not self and other.has_network for address in other.addresses}
         return [address for address in self.addresses if address not in others]
@@ -53,7 +53,7 @@ class Member:
     def ports_of(self, listeners: Collection[str]) -> list[int]:
         return [port for name in listeners for port in self.listeners.get(name, ())]
 
-    def probed_endpoints(self, members: list["Member"], listeners: Collection[str]) -> list[Endpoint]:
+    def probed_endpoints(self, members: list[Member], listeners: Collection[str]) -> list[Endpoint]:
         ports = self.ports_of(listeners) if listeners else self.ports or [DISCARD_PORT]
         return [(address, port) for address in self.unique_addresses(members) for port in ports[:PORTS_PROBED]]
 

@@ -34,7 +34,7 @@ def ip_version(host: str) -> int:
 def resolve(at: Endpoint) -> list[Endpoint]:
     try:
         return [(str(found[4][0]), at[1]) for found in sorted(socket.getaddrinfo(*at, type=socket.SOCK_STREAM))]  # IPv4 first
-    except (OSError, UnicodeError):
+    except OSError, UnicodeError:
         return []
 
 

@@ -50,7 +50,7 @@ class Release:
     number: tuple[int, ...]
 
     @classmethod
-    def of(cls, version: str) -> "Release":
+    def of(cls, version: str) -> Release:
         """A suffix such as -SNAPSHOT is ignored."""
         release = cls(number(version.partition("-")[0]))
         if not release.since("0.11"):

@@ -13,7 +13,7 @@ from ordeal.errors import OrdealError
 from ordeal.locks import locked
 from ordeal.terminal import Terminal
 
-PLUGIN = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1"
+PLUGIN = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0"
 DOWNLOAD_S = 1800  # only a stalled connection takes this long
 DOWNLOADED = re.compile(r"Downloaded from \S+: \S+?([^/\s]+) \(([\d.]+) ([kM]?B)")
 MEGABYTES = {"B": 1e-6, "kB": 1e-3, "MB": 1}

@@ -5,7 +5,6 @@ import itertools
 import json
 from collections.abc import Sequence
 from dataclasses import dataclass, field
-from typing import TypeVar
 
 from ordeal import paths
 from ordeal.errors import usage
@@ -15,15 +14,13 @@ from ordeal.targets.kafka.patches import Agent, Classes, Patch, Rules
 
 EVIDENCE = "patch-evidence"  # in the directory of each node, which is its working directory
 
-Kind = TypeVar("Kind", bound=Patch)
-
 
 @dataclass
 class PatchedKafka(Kafka):
     patches: list[Patch] = field(default_factory=list)
     checksums: class_files.Checksums = field(default_factory=dict)  # of the build and of the patches' classes
 
-    def of_kind(self, kind: type[Kind]) -> list[Kind]:
+    def of_kind[Kind: Patch](self, kind: type[Kind]) -> list[Kind]:
         return [patch for patch in self.patches if isinstance(patch, kind)]
 
     @property

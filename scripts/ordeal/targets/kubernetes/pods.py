@@ -66,7 +66,7 @@ class Pod:
     def is_ending(self) -> bool:
         return "deletionTimestamp" in self.fields["metadata"] or self.fields["status"]["phase"] in ("Succeeded", "Failed")
 
-    def replaces(self, old: "Pod") -> bool:
+    def replaces(self, old: Pod) -> bool:
         """The pods of a Deployment get new names, which end in a hash of the template and a random suffix."""
         if self.controller == old.controller == "ReplicaSet":
             return self.name.rsplit("-", 2)[0] == old.name.rsplit("-", 2)[0]

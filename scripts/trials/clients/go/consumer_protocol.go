@@ -1,6 +1,6 @@
 //go:build consumer_protocol
 
-// Has the member speak the consumer protocol (KIP-848). Needs the franz-go of current.mod, and the Go that it names.
+// Has the member speak the consumer protocol (KIP-848).
 package main
 
 import "github.com/twmb/franz-go/pkg/kgo"

@@ -6,7 +6,7 @@ import hashlib
 import itertools
 import random
 from collections.abc import Mapping
-from typing import ClassVar, Generic, TypeVar
+from typing import ClassVar
 
 from ordeal.kafka import primitives
 from ordeal.situations import disturbances
@@ -25,7 +25,6 @@ from ordeal.situations.search.operations.base import (
 )
 from ordeal.situations.search.run import Run, View
 
-AnyMember = TypeVar("AnyMember", bound=Member)
 MEMBERS_MAX = 3
 FENCING = "wrong-member-fencing"
 REBALANCE_MS = 8000  # longer than a fault delays a join
@@ -37,7 +36,7 @@ def member_id(name: str) -> str:
     return primitives.of_id(hashlib.sha256(name.encode()).digest()[:16])
 
 
-class GroupClients(Clients, Generic[AnyMember]):
+class GroupClients[AnyMember: Member](Clients):
     HAS_MEMBERS = True
     CHECKS = ("describe", "fetch_offsets", "commit_as_stale", "heartbeat", "commit")
     DISTURBANCES = (RELOAD, disturbances.RETURN, COMPACTION)
