@@ -3,7 +3,7 @@
 #   compose/make-base.sh [--java | --broker-only [--local]] [DIRECTORY]    The default is build/compose, where compose.yaml looks.
 #
 # The image gets the wheel (ORDEAL_WHEEL, or one that is built now), conda-forge's Python (with micromamba) and Debian's shell for the wheel's architecture.
-# --java adds Debian's Java runtime.
+# --java adds conda-forge's Java.
 # --broker-only, or ORDEAL_BIN without ORDEAL_WHEEL: the built broker and this machine's shell instead; no network is needed.
 # The licence texts go to /usr/share/licenses. --local leaves them out, for an image that never leaves this machine.
 set -euo pipefail
@@ -14,9 +14,10 @@ whole=true
 if [[ -n "${ORDEAL_BIN:-}" && -z "${ORDEAL_WHEEL:-}" ]]; then whole=false; fi
 licensed=true
 packages=(bash dash coreutils util-linux)
+java=()
 while [[ "${1:-}" == -* ]]; do
   case "$1" in
-    --java) whole=true; packages+=(default-jre-headless) ;;
+    --java) whole=true; java=(--java) ;;
     --broker-only) whole=false ;;
     --local) licensed=false ;;
     *) echo "make-base: unknown option $1; the options are --java, --broker-only and --local" >&2; exit 64 ;;
@@ -67,7 +68,7 @@ packaging() {  # packaging MODULE ARGUMENT...: runs a module of ordeal.package, 
 }
 
 take_package() {
-  local wheel="${ORDEAL_WHEEL:-}" python=/opt/python/lib/python3.15 site machine package
+  local wheel="${ORDEAL_WHEEL:-}" python=/opt/runtimes/lib/python3.15 site machine package
   if [[ -z "$wheel" ]]; then
     "$here/../ordeal" package --out "$root/tmp" >&2
     wheel="$(echo "$root"/tmp/*.whl)"
@@ -77,9 +78,8 @@ take_package() {
   local platforms=(--python-version="${python##*python}" --platform={"${BASH_REMATCH[1]}",manylinux_2_28,manylinux2014}"_$machine")
   packaging debian "$root" "$machine" "${packages[@]}"
   packaging notices "$licenses/system" --unpacked "$root"
-  packaging interpreter "$root" "$machine" "$licenses/python"
-  rm -rf "$root"/{usr,opt/python}/share/{doc,info,locale,man} "$root"/opt/python/include "$root"/usr/lib/*/gconv
-  if [[ -d "$root/usr/lib/jvm" ]]; then ln -s ../lib/jvm/default-java/bin/java "$root/usr/bin/java"; fi
+  packaging runtimes "$root" "$machine" "$licenses/runtimes" "${java[@]}"
+  rm -rf "$root"/{usr,opt/runtimes}/share/{doc,info,locale,man} "$root"/opt/runtimes/{include,lib/jvm/{jmods,lib/src.zip}} "$root"/usr/lib/*/gconv
   python3 -m venv "$root/tmp/venv"
   "$root/tmp/venv/bin/pip" install -q --no-compile --only-binary=:all: "${platforms[@]}" --target "$root$site" "$wheel" >&2
   sed '1c#!/usr/bin/python3' "$root$site/bin/ordeal" | install -m 755 /dev/stdin "$root/usr/bin/ordeal"

@@ -20,13 +20,13 @@ from ordeal.terminal import Terminal
 from ordeal.toolchain import build, edited_files
 
 SOURCES = ("CMakeLists.txt", "CMakePresets.json", "cmake", "broker", "checker", "faults", "simulator", "testbroker", "workloads")
-VERSION_FILE = "scripts/ordeal/__init__.py"
+READ_BY_CMAKE = ("scripts/ordeal/__init__.py", "scripts/ordeal/kafka/messages.txt")
 ALWAYS_APART = "command_line.cpp"
 
 
 def copied(directory):
-    (directory / VERSION_FILE).parent.mkdir(parents=True)
-    for name in (*SOURCES, VERSION_FILE):
+    for name in (*SOURCES, *READ_BY_CMAKE):
+        (directory / name).parent.mkdir(parents=True, exist_ok=True)
         (shutil.copytree if (ROOT / name).is_dir() else shutil.copy2)(ROOT / name, directory / name)
     return directory
 
@@ -85,7 +85,7 @@ def test_an_edited_file_leaves_its_batch_and_other_files_stay(tmp_path, monkeypa
 
     def drafts():
         commands = json.loads((directory / "compile_commands.json").read_text())
-        return {one["file"].removeprefix(f"{tmp_path}/") for one in commands if "-fno-validate-pch -g1" in one["command"]}
+        return {one["file"].removeprefix(f"{tmp_path}/") for one in commands if "-O0 -g1" in one["command"]}
 
     before = configured()
     assert all(file.startswith("build/dev/batches/") for file in before)
@@ -120,7 +120,7 @@ def test_each_file_is_compiled_once_however_many_are_edited(tmp_path, edited):
     binary_dir.mkdir()
     (binary_dir / "apart.cmake").write_text(f"set(ORDEAL_EDITED {' '.join(names[:edited])})\nset(ORDEAL_ADDED)\n")
     (tmp_path / "CMakeLists.txt").write_text(
-        f"""cmake_minimum_required(VERSION 3.25)
+        f"""cmake_minimum_required(VERSION 4.4)
 project(batches LANGUAGES NONE)
 include({ROOT}/cmake/Batches.cmake)
 ordeal_batches(compiled it {" ".join(f"${{CMAKE_SOURCE_DIR}}/{name}" for name in names)})
@@ -142,7 +142,7 @@ def test_a_build_reports_steps_only_if_it_built_something(tmp_path, monkeypatch)
     preset = {"name": "dev", "generator": "Ninja", "binaryDir": "build"}
     (tmp_path / "CMakePresets.json").write_text(json.dumps({"version": 3, "configurePresets": [preset]}))
     (tmp_path / "CMakeLists.txt").write_text(
-        """cmake_minimum_required(VERSION 3.25)
+        """cmake_minimum_required(VERSION 4.4)
 project(globbing LANGUAGES NONE)
 file(GLOB sources CONFIGURE_DEPENDS *.cpp)
 add_custom_command(OUTPUT program COMMAND touch program)

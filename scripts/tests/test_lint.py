@@ -21,7 +21,7 @@ needs_clang_tools = pytest.mark.skipif(
 
 UGLY_CPP = "int  f( int a ){return a;}\n"
 UGLY_PYTHON = "import os\ndef f( a ):\n    return a\n"
-CMAKE = """cmake_minimum_required(VERSION 3.25)
+CMAKE = """cmake_minimum_required(VERSION 4.4)
 project(small LANGUAGES CXX)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(made ${CMAKE_BINARY_DIR}/generated/made.h)

@@ -13,7 +13,7 @@ from harness import ROOT
 
 from ordeal import paths
 from ordeal.locks import locked
-from ordeal.package import debian, interpreter
+from ordeal.package import debian, runtimes
 
 OLD_GLIBC, UNPRIVILEGED_UID = "glibc-2.28", 65534
 OLDEST = "bookworm" if platform.libc_ver()[1] <= "2.36" else "trixie"  # the oldest Debian that can run a wheel built here
@@ -31,7 +31,7 @@ def audit(wheel: Path) -> str:
 def made(suite: str, package: str) -> Path:
     if os.geteuid() != 0:
         pytest.skip("only root can unpack a system")
-    directory = paths.cache_dir() / "systems" / f"{suite}-{package}-python{interpreter.VERSION}"
+    directory = paths.cache_dir() / "systems" / f"{suite}-{package}-python{runtimes.PYTHON}"
     with locked(directory):
         if not (directory / "root").is_dir():
             new = directory / "new"
@@ -41,7 +41,7 @@ def made(suite: str, package: str) -> Path:
             else:
                 debootstrap = ["unshare", "-m", "mmdebstrap", "--variant=minbase", f"--include={package}", suite, new]
                 subprocess.run(debootstrap, check=True, stdin=subprocess.DEVNULL)
-            interpreter.install(debian.System(new))
+            runtimes.install(debian.System(new))
             new.rename(directory / "root")
     return directory / "root"
 
@@ -68,7 +68,7 @@ class System:
     def __init__(self, directory: Path, wheel: Path, suite: str = OLDEST, package: str = "bash"):
         self.root, self.wheel = directory / "root", f"/wheels/{wheel.name}"
         subprocess.run(["cp", "-a", made(suite, package), self.root], check=True)
-        download = ["download", "-q", "--only-binary=:all:", f"--python-version={interpreter.VERSION}", "-d", self.root / "wheels"]
+        download = ["download", "-q", "--only-binary=:all:", f"--python-version={runtimes.PYTHON}", "-d", self.root / "wheels"]
         subprocess.run([sys.executable, "-m", "pip", *download, wheel, "pip", "pipx", "pytest", "confluent-kafka"], check=True)
         shutil.copy(unprivileged.__file__, self.root)
 

@@ -1,6 +1,6 @@
-"""Adds conda-forge's Python to a tree of Debian's files, because Debian's own is older than the wheel requires.
+"""Adds conda-forge's Python and Java to a tree of Debian's files, because Debian's own are too old.
 
-compose/make-base.sh runs this module as `interpreter DIRECTORY MACHINE LICENCES`.
+compose/make-base.sh runs this module as `runtimes DIRECTORY MACHINE LICENCES [--java]`.
 """
 
 import json
@@ -12,25 +12,29 @@ from ordeal.errors import OrdealError
 from ordeal.package.debian import System, exit_on_error, run
 from ordeal.package.notices import Notices
 
-VERSION = "3.15"
-PREFIX = "opt/python"  # below the root
+PYTHON, JAVA = "3.15", "25"
+PREFIX = "opt/runtimes"  # below the root
 PUBLIC_DOMAIN = "blessing"  # the SPDX identifier of SQLite, which has no licence text
 PLATFORMS = {"x86_64": "linux-64", "aarch64": "linux-aarch64"}
 
 
-def install(system: System) -> None:
+def install(system: System, java: bool = False) -> None:
     assert not system.is_host
     if not shutil.which("micromamba"):
-        raise OrdealError(f"Python {VERSION} for the image comes from conda-forge, but micromamba is not installed", "install micromamba")
+        raise OrdealError("the image's Python comes from conda-forge, but micromamba is not installed", "install micromamba")
     where = ("-p", system.root / PREFIX, f"--relocate-prefix=/{PREFIX}", f"--platform={PLATFORMS[system.machine]}")
-    run("micromamba", "create", "-qy", "--always-copy", "--no-pyc", *where, "--override-channels", "-c", "conda-forge", f"python={VERSION}")
-    (system.root / "usr" / "bin" / "python3").symlink_to(f"/{PREFIX}/bin/python3")
+    packages = {"python3": f"python={PYTHON}"} | ({"java": f"openjdk={JAVA}"} if java else {})
+    run("micromamba", "create", "-qy", "--always-copy", "--no-pyc", *where, "--override-channels", "-c", "conda-forge", *packages.values())
+    if java:  # this package has no licence text, and only draws text
+        run("micromamba", "remove", "-qy", "--force", "-p", system.root / PREFIX, "libfreetype6")
+    for program in packages:
+        (system.root / "usr" / "bin" / program).symlink_to(f"/{PREFIX}/bin/{program}")
 
 
 def add_notices(system: System, notices: Notices) -> None:
     for record in sorted((system.root / PREFIX / "conda-meta").glob("*.json")):
         package = json.loads(record.read_text())
-        if package["license"] == PUBLIC_DOMAIN:
+        if not package["files"] or package["license"] == PUBLIC_DOMAIN:
             continue
         own = Path(package["extracted_package_dir"], "info", "licenses").rglob("*")
         installed = (system.root / PREFIX / name for name in package["files"] if name.startswith("share/licenses/"))
@@ -42,6 +46,6 @@ def add_notices(system: System, notices: Notices) -> None:
 if __name__ == "__main__":
     with exit_on_error():
         image = System(Path(sys.argv[1]).resolve(), sys.argv[2])
-        install(image)
+        install(image, java="--java" in sys.argv)
         add_notices(image, licences := Notices(Path(sys.argv[3])))
         licences.finish()
