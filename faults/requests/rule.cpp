@@ -97,7 +97,8 @@ Rule Rule::parse(const std::string& action, const nlohmann::json& arguments) {
   std::vector<std::string> known{"api", "topic", "partition", "group", "transactional_id", "client"};
   for (const std::string_view name : split(form->arguments)) known.emplace_back(name);
   const Arguments given(action, arguments, known);
-  const Api& api = checked_api(given.text("api"));
+  const std::string api_name = given.text("api");
+  const Api& api = checked_api(api_name);
   const bool expects = form->action == Action::expect;
   Rule rule{.action = form->action,
             .api = api.name,

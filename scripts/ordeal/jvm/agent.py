@@ -14,7 +14,7 @@ from ordeal.terminal import Terminal
 from ordeal.toolchain import java_runtimes
 
 SOURCES = paths.ROOT / "faults/jvm"
-ASM = "org.ow2.asm:asm:9.9"  # it reads the classes of Java 26 and earlier
+ASM = "org.ow2.asm:asm:9.11.1"
 COMPILER = "org.eclipse.jdt:ecj:3.33.0"  # the last release that runs on Java 11
 COMPILER_RUNTIMES = range(11, java_runtimes.NEWEST + 1)
 COMPILE_S = 300  # it takes 3 s on an idle machine

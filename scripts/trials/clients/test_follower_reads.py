@@ -65,9 +65,9 @@ class Readers:
         for topic in TOPICS:
             placed.write(self.cluster, topic, more)
 
-    def read_more(self, first=None):
+    def read_more(self):
         self.write_more()
-        readers = self.members[:first]
+        readers = self.members
         until(lambda: all(len(member.values) >= len(self.written) or member.trouble for member in readers), 60, "all have read all")
         assert [member.values for member in readers] == [self.written] * len(readers), [member.trouble for member in readers]
 
@@ -101,7 +101,7 @@ def test_readers_lose_and_repeat_nothing_when_their_follower_leaves_or_dies(rack
     readers.are_sent_there()
     readers.read_more()
     racked.kill_node(4)
-    readers.read_more(first=2)  # franz-go 1.16 waits for a dead follower, and tries no other broker
+    readers.read_more()
     racked.start_node(4)
     readers.read_more()
     readers.leave()

@@ -10,12 +10,12 @@ import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.kafka.annotation.BackOff;
 import org.springframework.kafka.annotation.DltHandler;
 import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.kafka.annotation.RetryableTopic;
 import org.springframework.kafka.core.KafkaTemplate;
 import org.springframework.kafka.test.context.EmbeddedKafka;
-import org.springframework.retry.annotation.Backoff;
 
 /** A record that keeps failing passes the retry topics, which Spring creates, and reaches the handler of dead letters. */
 @SpringBootTest(properties = "spring.kafka.consumer.auto-offset-reset=earliest")
@@ -38,7 +38,7 @@ class DeadLetterTest {
     final CountDownLatch attempts = new CountDownLatch(3);
     final BlockingQueue<String> dead = new LinkedBlockingQueue<>();
 
-    @RetryableTopic(attempts = "3", backoff = @Backoff(delay = 100))
+    @RetryableTopic(attempts = "3", backOff = @BackOff(delay = 100))
     @KafkaListener(topics = "payments", groupId = "payers")
     void pay(String payment) {
       attempts.countDown();

@@ -24,7 +24,7 @@ class ListenerContainerTest {
     var received = new LinkedBlockingQueue<ConsumerRecord<Integer, String>>();
     var properties = new ContainerProperties("created-on-use");
     properties.setMessageListener((MessageListener<Integer, String>) received::add);
-    var settings = KafkaTestUtils.consumerProps(broker.getBrokersAsString(), "readers", "false");
+    var settings = KafkaTestUtils.consumerProps(broker.getBrokersAsString(), "readers", false);
     var container = new KafkaMessageListenerContainer<>(new DefaultKafkaConsumerFactory<Integer, String>(settings), properties);
     container.start();
     try {

@@ -26,7 +26,7 @@ class TestUtilsTest {
 
   @Test
   void publishes() {
-    var settings = KafkaTestUtils.consumerProps(broker.getBrokersAsString(), "readers", "false");
+    var settings = KafkaTestUtils.consumerProps(broker.getBrokersAsString(), "readers", false);
     try (var consumer = new DefaultKafkaConsumerFactory<>(settings, new StringDeserializer(), new StringDeserializer()).createConsumer()) {
       consumer.subscribe(List.of("events"));
       template.send("events", "key", "created");
