@@ -26,7 +26,7 @@ BUILDING = threading.Lock()
 
 @functools.cache
 def python_with_frameworks():
-    return apps.python_with(apps.BUILT / "frameworks", "quixstreams==3.28.1", "bytewax==0.21.1", "psycopg[binary]==3.2.10")
+    return apps.python_with(apps.BUILT / "frameworks", "quixstreams==3.28.2", "psycopg[binary]==3.3.11")
 
 
 def quix(_, *arguments):

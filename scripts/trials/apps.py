@@ -69,10 +69,13 @@ def call(directory, *arguments):
     assert done.returncode == 0, told(done)
 
 
-def python_with(home, *requirements):
-    """Returns the interpreter of a virtual environment in `home`."""
-    call(None, sys.executable, "-m", "venv", "--without-pip", home)
-    call(None, sys.executable, "-m", "pip", "--python", home, "install", "-q", *requirements)
+def python_with(home, *requirements, older=None):
+    """Returns the interpreter of an environment in `home`. `older` names a release of Python, which comes from conda-forge."""
+    if older:
+        call(None, "micromamba", "create", "-qy", "-p", home, "-c", "conda-forge", f"python={older}")
+    else:
+        call(None, sys.executable, "-m", "venv", "--without-pip", home)
+    call(None, sys.executable, "-m", "pip", "--python", home / "bin" / "python", "install", "-q", *requirements)
     return str(home / "bin" / "python")
 
 

@@ -44,7 +44,7 @@ class Program:
         return f"{built.read_text()} {self.arguments}".strip()
 
     def _python(self, home, file):
-        return python_with(home / "venv", f"{self.library}=={self.release}"), file
+        return python_with(home / "venv", f"{self.library}=={self.release}", older="3.12"), file  # old releases have no newer builds
 
     def _java(self, home, file):
         project, setting = ("spring", "spring.version") if self.library == "spring-kafka" else ("java", "kafka.version")

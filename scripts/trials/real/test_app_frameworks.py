@@ -2,7 +2,7 @@
 
 import apps
 import pytest
-from app_recipes import EXACTLY_ONCE, ONE_INSTANCE, RECIPES, python_with_frameworks
+from app_recipes import EXACTLY_ONCE, ONE_INSTANCE, RECIPES
 from harness import ordeal, told, verdict
 
 pytestmark = [pytest.mark.long, pytest.mark.usefixtures("built")]
@@ -38,12 +38,24 @@ def test_a_cached_sum_is_checked_through_the_header_that_streams_copies(tmp_path
     check(tmp_path, command, *EXACTLY_ONCE, "--app-expect", "last", violated="app-state-lost", inferred="running sum")
 
 
-def test_bytewax_gets_a_verdict_without_offsets(tmp_path):
+@pytest.mark.parametrize(("steps", "violated"), [("kill-before", ""), ("Produce:invalid-record", "app-lost-input")])
+def test_bytewax_gets_a_verdict_without_offsets(tmp_path, steps, violated):
+    """Its sink ignores delivery reports, so it loses a rejected write."""
     (tmp_path / "flow.py").write_text(BYTEWAX)
-    python = python_with_frameworks()
+    python = apps.python_with(tmp_path / "python", "bytewax[kafka]==0.21.1", older="3.12")  # it has no build for later releases
     recovery = f"[ -e {{state_dir}}/part-0.sqlite3 ] || {python} -m bytewax.recovery {{state_dir}} 1"
     command = f"{recovery}; {python} -m bytewax.run {tmp_path}/flow.py:flow -r {{state_dir}} -s 2 -b 0"
-    check(tmp_path, command, "--promise", "at-least-once", *ONE_INSTANCE, inferred="commits no offsets")
+    check(
+        tmp_path,
+        command,
+        "--promise",
+        "at-least-once",
+        *ONE_INSTANCE,
+        "--app-steps",
+        steps,
+        violated=violated,
+        inferred="commits no offsets",
+    )
 
 
 def test_a_transactional_loop_is_killed_at_each_step_of_its_protocol(tmp_path):

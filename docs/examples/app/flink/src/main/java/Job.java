@@ -24,6 +24,8 @@ public class Job {
     settings.setString("execution.checkpointing.interval", "2s");
     settings.setString("execution.checkpointing.dir", checkpoints.toUri().toString());
     settings.setString("execution.checkpointing.externalized-checkpoint-retention", "RETAIN_ON_CANCELLATION");
+    // A failed write can end the only task manager, which nothing in this process replaces. The process exits instead.
+    settings.setString("restart-strategy.type", "none");
     latestCheckpoint(checkpoints).ifPresent(path -> settings.setString("execution.state-recovery.path", path.toString()));
 
     KafkaSource<String> orders = KafkaSource.<String>builder()
