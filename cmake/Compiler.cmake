@@ -3,7 +3,7 @@ set(ORDEAL_OLDEST_GNU 16)
 set(ORDEAL_OLDEST_Clang 22)
 if(NOT CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL "${ORDEAL_OLDEST_${CMAKE_CXX_COMPILER_ID}}")
   message(FATAL_ERROR "${CMAKE_CXX_COMPILER} is version ${CMAKE_CXX_COMPILER_VERSION}, but Ordeal needs GCC ${ORDEAL_OLDEST_GNU} or "
-                      "Clang ${ORDEAL_OLDEST_Clang}: put a newer g++ first on the PATH, and remove ${CMAKE_BINARY_DIR}")
+                      "Clang ${ORDEAL_OLDEST_Clang}: put a newer g++ first on the PATH")
 endif()
 string(COMPARE EQUAL ${CMAKE_CXX_COMPILER_ID} GNU ORDEAL_GCC)
 

@@ -1,8 +1,8 @@
 # Precompiles the headers of other libraries for GCC: with and without Asio, at each level of optimization.
 #
 # CMake's own precompiled headers name the build folder, so no other clone could use what the compiler cache has of
-# them. These are compiled by relative paths. Their bytes still differ from run to run, so the
-# cache knows each by the checksum of its preprocessed text, in a file beside it.
+# them. These are compiled by relative paths. Their bytes still differ from run to run, so the cache knows each by the
+# checksum of its preprocessed text, in a file beside it.
 if(ORDEAL_BATCH EQUAL 1 OR NOT ORDEAL_GCC)  # tools see each file as it is written
   return()
 endif()

@@ -2,8 +2,8 @@
 # Makes the directory that the image is built from. It needs neither a registry of images nor root.
 #   compose/make-base.sh [--java | --broker-only [--local]] [DIRECTORY]    The default is build/compose, where compose.yaml looks.
 #
-# The image gets the wheel (ORDEAL_WHEEL, or one that is built now), conda-forge's Python (with micromamba) and Debian's shell for the wheel's architecture.
-# --java adds conda-forge's Java.
+# The image gets the wheel (ORDEAL_WHEEL, or one that is built now), and Python and a shell for the wheel's architecture.
+# Python comes from conda-forge, which needs micromamba. --java adds conda-forge's Java.
 # --broker-only, or ORDEAL_BIN without ORDEAL_WHEEL: the built broker and this machine's shell instead; no network is needed.
 # The licence texts go to /usr/share/licenses. --local leaves them out, for an image that never leaves this machine.
 set -euo pipefail

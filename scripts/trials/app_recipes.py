@@ -26,7 +26,8 @@ BUILDING = threading.Lock()
 
 @functools.cache
 def python_with_frameworks():
-    return apps.python_with(apps.BUILT / "frameworks", "quixstreams==3.28.2", "psycopg[binary]==3.3.11")
+    """Quix Streams needs rocksdict, which has no build for Python 3.15."""
+    return apps.python_with(apps.BUILT / "frameworks", "quixstreams==3.28.2", "psycopg[binary]==3.3.11", older="3.14")
 
 
 def quix(_, *arguments):

@@ -65,7 +65,7 @@ def _configure_when_stale(terminal: Terminal, preset: str, directory: Path) -> N
     if made.exists() and made.stat().st_mtime > presets.stat().st_mtime:
         return  # a changed CMakeLists.txt is Ninja's to notice
     terminal.live("build", f"cmake --preset {preset}")
-    done = subprocess.run(["cmake", "--preset", preset], cwd=paths.ROOT, capture_output=True, text=True)
+    done = subprocess.run(["cmake", "--fresh", "--preset", preset], cwd=paths.ROOT, capture_output=True, text=True)
     terminal.clear()
     if done.returncode != 0:
         raise OrdealError(f"cmake --preset {preset} failed", "the messages above show what is missing; see also ./ordeal doctor",
