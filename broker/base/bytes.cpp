@@ -49,7 +49,8 @@ constexpr Carry make_carry() {
   Carry carry{};
   for (std::size_t bit = 0; bit < 32; ++bit) {
     std::uint32_t crc = std::uint32_t{1} << bit;
-    for (std::size_t i = 0; i < kLane; ++i) crc = kTable[crc & 0xFF] ^ (crc >> 8);
+    const std::uint32_t* const table = kTable.data();  // operator[] would exceed Clang's limit of constexpr steps
+    for (std::size_t i = 0; i < kLane; ++i) crc = table[crc & 0xFF] ^ (crc >> 8);
     carry[bit / 8][std::size_t{1} << bit % 8] = crc;
   }
   for (auto& of_byte : carry) {
