@@ -22,7 +22,9 @@ CLANG_TIDY = ("clang-tidy-22", "--quiet")  # earlier versions spend nine tenths 
 ALONE = "--header-filter=^$"  # ignore findings in included files
 COMPILE_ONLY = "--checks=-*,bugprone-macro-parentheses"  # one check is required, and this one needs no syntax tree
 CONFIGURE = ("cmake", "--preset", "lint")  # this preset compiles each file separately
-PRECOMPILE = ("clang++-22", "-std=c++23", "-O2", "-w", "-fpch-instantiate-templates", "-x", "c++-header", "cmake/precompiled.h")
+# clang-tidy does not read the compiler's configuration files, which may select another standard library.
+COMPILER = ("clang++-22", "--no-default-config")
+PRECOMPILE = (*COMPILER, "-std=c++23", "-O2", "-w", "-fpch-instantiate-templates", "-x", "c++-header", "cmake/precompiled.h")
 ASIO = ("-DORDEAL_WITH_ASIO", "-DBOOST_ASIO_SEPARATE_COMPILATION", "-DBOOST_ASIO_NO_DEPRECATED")
 PRECOMPILE_FROM = 20  # for fewer files, precompiling takes longer than it saves
 

@@ -84,9 +84,7 @@ def test_the_image_has_the_licences_of_the_system(tmp_path, wheel):
     with tarfile.open(tmp_path / "root.tar") as image:
         index = image.extractfile("./usr/share/licenses/system/README.txt").read().decode()
         assert all(f"apt-get source {source}" in index for source in ("glibc=", "bash=", "dash=", "coreutils="))
-        assert (
-            b"PYTHON SOFTWARE FOUNDATION" in image.extractfile(next(one for one in image if "licenses/runtimes/python_3" in one.name)).read()
-        )
+        assert b"PYTHON SOFTWARE FOUNDATION" in image.extractfile(next(one for one in image if "runtimes/python_3" in one.name)).read()
         assert image.getmember("./usr/share/licenses/system/common-licenses/GPL-3").size > 30_000
         assert image.getmember(f".{image.getmember('./usr/share/licenses/ordeal').linkname}/README.txt").size
 
