@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <netdb.h>
+#include <re2/re2.h>
 #include <sys/socket.h>
 
 #include <array>
@@ -81,6 +82,27 @@ Addresses Addresses::reserve(const Options& options, NodeId node) {
   if (made.advertised.host.empty()) made.advertised.host = is_unspecified(client.host) ? "localhost" : options.host;
   if (made.advertised.port == 0) made.advertised.port = client.port;
   return made;
+}
+
+std::vector<nemesis::Fd> reserve_requested_ports(const Options& options) {
+  std::vector<nemesis::Fd> sockets;
+  const auto reserve = [&sockets](const std::string& host, std::int64_t port) {
+    if (port == 0) return;
+    try {
+      sockets.push_back(bind_port(host, port).socket);
+    } catch (const Failure&) {  // NOLINT(bugprone-empty-catch): the port's listener fails too, and names its option
+    }
+  };
+  for (NodeId node = 1; node <= options.nodes; ++node) {
+    reserve(options.host, port_of(node, options.port));
+    reserve(options.host, port_of(node, options.metrics_port.value_or(0)));
+  }
+  reserve(options.control.host, options.control.port);
+  re2::StringPiece listeners(options.more_listeners);
+  std::string host;
+  for (std::uint16_t port = 0; RE2::FindAndConsume(&listeners, R"(://\[?([^,]*?)\]?:(\d+)(?:,|$))", &host, &port);)
+    reserve(host, port);
+  return sockets;
 }
 
 bool is_unspecified(const std::string& address) { return address == "0.0.0.0" || address == "::"; }

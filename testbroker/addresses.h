@@ -29,6 +29,9 @@ struct Addresses {
   std::vector<nemesis::Fd> reservations;
 };
 
+// Call this before a free port is picked. The kernel could otherwise pick one that the options name.
+std::vector<nemesis::Fd> reserve_requested_ports(const Options& options);
+
 bool is_unspecified(const std::string& address);
 // Returns an address at which this machine reaches a socket that is bound to `address`.
 std::string reachable(const std::string& address);

@@ -56,6 +56,7 @@ class Supervisor {
   explicit Supervisor(Options options) : options_(std::move(options)) {
     std::optional<nemesis::Companion> proxy;
     if (options_.uses_proxy) proxy = start_proxy();
+    requested_ports_ = reserve_requested_ports(options_);
     std::vector<Addresses> addresses;
     for (NodeId node = 1; node <= options_.nodes; ++node) addresses.push_back(Addresses::reserve(options_, node));
     world_ = std::make_unique<real::RealEnv>(trace_, 1);
@@ -125,6 +126,7 @@ class Supervisor {
 
   Options options_;
   nemesis::Fd signals_ = stop_signals();
+  std::vector<nemesis::Fd> requested_ports_;
   NullTrace trace_;
   std::unique_ptr<real::RealEnv> world_;
   std::unique_ptr<env::Listener> listener_;

@@ -7,6 +7,7 @@ import resource
 import signal
 import socket
 import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -120,6 +121,19 @@ def test_a_port_in_use(tmp_path):
     with socket.create_server(("127.0.0.1", 0)) as taken:
         done = ordeal(tmp_path, "broker", "--port", str(taken.getsockname()[1]))
     assert done.returncode == 3 and "is in use" in done.stderr and "--port 0" in done.stderr, told(done)
+
+
+@pytest.mark.ci
+def test_requested_ports_are_not_picked_as_free_ones():
+    """For a socket that may reuse its address, the kernel prefers the odd ports in the lower half of the range."""
+    listeners = ",".join(f"L{port}://:{port}" for port in range(40003, 40032, 2))
+    protocols = ",".join(f"L{port}:PLAINTEXT" for port in range(40003, 40032, 2))
+    variables = {"KAFKA_LISTENERS": listeners, "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP": protocols, "ORDEAL_CONTROL": "40001"}
+    program = f"from ordeal.throwaway.container import broker_of\nwith broker_of({variables}): pass"
+    narrow = 'ip link set lo up && echo 40000 40063 > /proc/sys/net/ipv4/ip_local_port_range && exec "$@"'
+    arguments = ["unshare", "-Urn", "sh", "-c", narrow, "sh", sys.executable, "-c", program]
+    done = subprocess.run(arguments, capture_output=True, text=True, env=environment(Path()))
+    assert done.returncode == 0, told(done)
 
 
 @pytest.mark.parametrize(

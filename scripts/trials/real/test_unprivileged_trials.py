@@ -217,4 +217,4 @@ def test_a_comparison_finds_a_planted_bug(tmp_path):
 def test_a_comparison_passes_the_testbed_on_to_both_sides(tmp_path):
     plan = plan_of(tmp_path, steps=[{"when": "1s", "do": "proc.pause", "on": "one", "hold": "100ms", "required": True}])
     done = ordeal(tmp_path, "compare", "default", "default", *plan, "--time", "4s", "--trials", "1", "--testbed", "loopback")
-    assert done.returncode == 0 and done.stdout.count("the trial runs on loopback") == 2, told(done)
+    assert done.returncode == 0 and "A PASS · B PASS" in done.stdout and used_testbeds(tmp_path) == {"loopback"}, told(done)
