@@ -27,7 +27,8 @@ exec {JAVA} kafka.Kafka /tmp/server.properties
 
 def build(directory, base, docker, tag=TAG):
     """`base` has the C and C++ libraries. The image has no network tools. Returns the tag."""
-    stamp = hashlib.sha256(START.encode()).hexdigest()
+    logging = sorted(kafka_files.FILES.glob("log4j*.properties"))
+    stamp = hashlib.sha256(b"".join([START.encode(), *map(Path.read_bytes, logging)])).hexdigest()
     if stamp in docker.run("image", "inspect", tag, check=False).stdout:
         return tag
     release = kafka("2.8.2" if tag == ZOOKEEPER_TAG else None)
@@ -38,7 +39,7 @@ def build(directory, base, docker, tag=TAG):
         (root / folder).mkdir(parents=True)
     for jar in release.jars:
         shutil.copy(jar, root / "opt" / "kafka")
-    for file in kafka_files.FILES.glob("log4j*.properties"):
+    for file in logging:
         shutil.copy(file, root / "opt")
     shutil.copy("/bin/bash", root / "usr" / "bin")
     linked = subprocess.check_output(["ldd", "/bin/bash", java / "bin" / "java", java / "lib" / "server" / "libjvm.so"], text=True)

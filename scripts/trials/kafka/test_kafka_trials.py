@@ -106,3 +106,15 @@ def test_a_skipped_leader_epoch_loses_an_acknowledged_write(tmp_path):
     done = ordeal(tmp_path, "run", "--kafka-version", "4.4.0", "--metadata-nodes", "1", "--scenario", "kafka.skipped_epoch", timeout_s=900)
     assert row(verdict(tmp_path), "lost-write")["status"] == "violated", told(done)
     assert any("below high watermark" in log.read_text() for log in (tmp_path / "latest").glob("nodes/*/broker.log"))
+
+
+@pytest.mark.long
+def test_a_broker_logs_its_controlled_shutdown(tmp_path):
+    plan = tmp_path / "plan.yaml"
+    plan.write_text("steps: [{when: 2s, do: proc.restart, on: leader(t/0), required: true}]")
+    cluster = ("--target", "kafka", "--nodes", "1", "--workload", "log", "--rate", "100")
+    done = ordeal(tmp_path, "run", *cluster, "--plan", str(plan), "--accept", "known", *UNTIL_CHECKED)
+    assert done.returncode == 0, told(done)
+    (log,) = (tmp_path / "latest").glob("nodes/*/broker.log")
+    after_signal = log.read_text().partition("due to signal SIGTERM")[2]
+    assert "[BrokerServer id=1] shut down completed" in after_signal.partition("Kafka Server started")[0]
