@@ -1,6 +1,7 @@
 """Each known defect explains a violation only on its broker and releases, and within its bounds."""
 
 import dataclasses
+import json
 from datetime import datetime
 
 import pytest
@@ -8,6 +9,7 @@ import pytest
 from ordeal.defects.explanation import Explainer
 from ordeal.defects.finding import Circumstance, Finding
 from ordeal.defects.table import KNOWN_DEFECTS, OLDEST
+from ordeal.trial import harness_verdict
 
 SKIPPED_MARKER = "Couldn't find leader endpoint for partitions Set(t-1, t-9) while trying to send transaction markers for e.1.a, these"
 SKIPPED_EPOCH = (
@@ -223,6 +225,32 @@ def test_a_skipped_marker_of_offsets_explains_only_the_offsets_that_its_transact
 def test_a_skipped_epoch_explains_only_its_uncommitted_tail(tmp_path, lines, circumstance, explained):
     explainer = explainer_of(tmp_path, lines)
     assert [offset for offset in range(20) if explainer.explain(violation("lost-write", circumstance, [offset])).defect] == explained
+
+
+@pytest.mark.parametrize(
+    ("violated", "witness", "verdict"),
+    [
+        ("lost-write", [("send", 7), ("audit_end", 166)], "pass"),
+        ("lost-write", [("send", 6), ("audit_end", 7)], "fail"),
+        ("lost-write", [("send", 8), ("audit_end", 166)], "fail"),  # the broker has not truncated it below its high watermark
+        ("lost-write", [("send", None), ("audit_end", 7)], "fail"),
+        ("end-offset-regression", [("list_end", 10), ("list_end", None), ("list_end", 7)], "pass"),
+        ("end-offset-regression", [("list_end", 11), ("list_end", None), ("list_end", 7)], "fail"),
+        ("end-offset-regression", [("list_end", 10), ("list_end", None), ("list_end", 6)], "fail"),
+        ("end-offset-regression", [("send", 9), ("list_end", 7)], "pass"),
+        ("end-offset-regression", [("send", 10), ("list_end", 7)], "fail"),
+    ],
+)
+def test_a_skipped_epoch_explains_a_witness_of_the_history_by_its_records(tmp_path, violated, witness, verdict):
+    explainer_of(tmp_path, [SKIPPED_EPOCH.format(2, 1), TRUNCATION])
+    trial = {"target": "kafka", "versions": {"kafka": "4.4.0"}, "spec": {"accepted_defects": ["known"]}}
+    for name, content in (("trial.json", json.dumps(trial)), ("aggregates.json", "{}"), ("faults.jsonl", "")):
+        (tmp_path / name).write_text(content)
+    operations = [{"function": function, "topic": "t", "partition": 9, "offset": offset} for function, offset in witness]
+    checked = {"verdict": "fail", "sentence": violated, "reasons": [violated], "missing_evidence": [], "counts": {}}
+    checked["violations"] = [{"property": violated, "status": "violated", "title": "", "story": [], "operations": operations}]
+    checked["properties"] = [{"name": violated, "status": "violated", "violated": 1, "why": ""}]
+    assert harness_verdict.complete(checked, tmp_path, None, list)["verdict"] == verdict
 
 
 @pytest.mark.parametrize(

@@ -1,6 +1,5 @@
 """Turns the violations of the workload's history into findings, and allows those that accepted defects explain completely."""
 
-from collections import defaultdict
 from collections.abc import Callable
 
 from ordeal.defects import baseline
@@ -12,6 +11,7 @@ from ordeal.trial.verdict_builder import VerdictBuilder
 from ordeal.verdict_document import Property, Violation
 
 OF_ONE_OFFSET = ("lost-write", "vanished-read", "inconsistent-offsets")  # the log has another record there, or none
+END_OFFSETS = ("audit_end", "list_end")  # functions of the history
 
 
 def apply(
@@ -58,23 +58,34 @@ def _resemblance(explanations: list[Explanation], count: int) -> Explanation:
 
 
 def _finding(violation: Violation, times: tuple[int, int], transactions: Transactions) -> Finding:
-    offsets: dict[str, list[int]] = defaultdict(list)
-    for operation in (one for one in violation["operations"] if one.get("topic") is not None):
-        of_partition = offsets[f"{operation['topic']}/{operation['partition']}"]  # it is listed even without an offset
-        if operation["offset"] is not None:
-            of_partition.append(operation["offset"])
     return Finding(
         violation["property"],
         violation["title"],
         violation.get("from_ns") or times[0],
         violation.get("to_ns") or times[1],
         circumstance=Circumstance.RECORD_REPLACED if violation["property"] in OF_ONE_OFFSET else Circumstance.NONE,
-        offsets=dict(offsets),
+        offsets=_offsets_of_records(violation),
         producer_ids=sorted({one["producer"]["id"] for one in violation["operations"] if "producer" in one}),
         staged_by=violation.get("staged_by", []),
         transactions=_affected(violation, transactions),
         steps=violation["story"],
     )
+
+
+def _offsets_of_records(violation: Violation) -> dict[str, list[int]]:
+    """An end offset is that of no record. If it has regressed, the first and the last record that it excludes are affected."""
+    found: dict[str, list[int]] = {}
+    ends = []
+    for operation in (one for one in violation["operations"] if one.get("topic") is not None):
+        of_partition = found.setdefault(f"{operation['topic']}/{operation['partition']}", [])  # it is listed even without an offset
+        if operation["offset"] is not None:
+            is_end = operation.get("function") in END_OFFSETS
+            ends.append(operation["offset"] if is_end else operation["offset"] + 1)
+            if not is_end:
+                of_partition.append(operation["offset"])
+    if violation["property"] == "end-offset-regression" and ends:
+        return {partition: sorted({min(ends), max(ends) - 1}) for partition in found}
+    return found
 
 
 def _affected(violation: Violation, transactions: Transactions) -> list[Span]:

@@ -106,6 +106,7 @@ def test_a_skipped_leader_epoch_loses_an_acknowledged_write(tmp_path):
     done = ordeal(tmp_path, "run", "--kafka-version", "4.4.0", "--metadata-nodes", "1", "--scenario", "kafka.skipped_epoch", timeout_s=900)
     assert row(verdict(tmp_path), "lost-write")["status"] == "violated", told(done)
     assert any("below high watermark" in log.read_text() for log in (tmp_path / "latest").glob("nodes/*/broker.log"))
+    assert [finding["name"] for finding in verdict(tmp_path)["findings"]] == ["skipped-epoch"], told(done)
 
 
 @pytest.mark.long
