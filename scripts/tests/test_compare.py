@@ -3,6 +3,7 @@
 import functools
 import io
 import itertools
+import json
 import math
 import os
 import random
@@ -14,7 +15,7 @@ import pytest
 from ordeal.campaign import availability
 from ordeal.compare import bisection, document, progress, run_options, sequential, sides, simulated
 from ordeal.compare.comparison import ANY_SHARE, Comparison, Outcome, why_excluded
-from ordeal.compare.stored_case import StoredCase
+from ordeal.compare.stored_case import StoredCase, violated_together
 from ordeal.errors import HARNESS, PASS, USAGE, VIOLATION, OrdealError
 from ordeal.reports import compare as reports
 from ordeal.simulation.jobs import Source
@@ -333,3 +334,25 @@ def test_the_trial_of_b_gives_the_exit_code_after_simulations(trial, code, concl
     comparison = simulations(lambda label, _: (VIOLATION, ["lost-write"]) if label == "a" else (PASS, []))
     found = document.with_trial(document.describe(comparison, *[simulated.Simulations("", "", Source([]))] * 2), trial(1))
     assert found["exit"] == code and found["conclusion"].startswith(conclusion)
+
+
+@pytest.mark.parametrize(
+    ("symptom", "counted"),
+    [
+        (("end-offset-regression", "", ""), ["end-offset-regression", "lost-write"]),
+        (("duplicate", "", "producer-snapshot"), ["duplicate", "end-offset-regression", "lost-write"]),
+        (("wrong-lookup", "lookup-by-time", ""), ["wrong-lookup"]),
+        (("broker-crash", "", ""), []),
+    ],
+)
+def test_a_case_counts_every_property_that_its_bug_may_have_violated(tmp_path, symptom, counted):
+    violations = [
+        {"property": "end-offset-regression", "status": "violated"},
+        {"property": "lost-write", "status": "violated"},
+        {"property": "poll-skip", "status": "allowed"},
+        {"property": "duplicate", "status": "violated", "defect": "producer-snapshot"},
+        {"property": "wrong-lookup", "status": "violated", "situation": "lookup-by-time", "defect": None},
+    ]
+    properties = [{"name": one["property"]} for one in violations]
+    (tmp_path / "verdict.json").write_text(json.dumps({"properties": properties, "violations": violations}))
+    assert violated_together(tmp_path, dict(zip(("property", "situation", "defect"), symptom, strict=True))) == counted

@@ -29,7 +29,7 @@ def add_options(p: argparse.ArgumentParser) -> None:
     p.add_argument(
         "--case",
         metavar="RUN",
-        help="repeat the faults of this failed trial or finding of a hunt, and count only the property that it violated",
+        help="repeat the faults of this failed trial or finding of a hunt, and count only the properties that it violated",
     )
     p.add_argument("--trials", type=int, default=100, metavar="N", help="the most trials per side (default 100)")
     p.add_argument(

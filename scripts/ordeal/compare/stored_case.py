@@ -22,7 +22,7 @@ GROUPS = ({"target", "kafka_version", "kafka_home", "broker_binary", "mutate"}, 
 @dataclass(frozen=True)
 class StoredCase:
     finding: str
-    properties: list[str]  # the one that the finding violates, unless it has none, like a crash
+    properties: list[str]  # violated together with the finding; a crash has none
     options: list[str]
 
     def options_beside(self, sides: Iterable[argparse.Namespace]) -> list[str]:
@@ -47,8 +47,21 @@ def read(name: str, testbed: str | None) -> StoredCase:
     with_faults = (one for one in reductions.guesses(whole, found[finding], read_events(run)) if one.get("rounds") != [IDLE])
     (directory := paths.runs_dir() / "compare-cases").mkdir(parents=True, exist_ok=True)
     spec = next(with_faults, whole).spec(directory, 1)
-    checked = {row["name"] for row in documents.document(run / "verdict.json", properties=list)["properties"]}
-    return StoredCase(finding, sorted({found[finding]["property"]} & checked), without(shlex.split(spec.command)[2:], "--seed"))
+    return StoredCase(finding, violated_together(run, found[finding]), without(shlex.split(spec.command)[2:], "--seed"))
+
+
+def violated_together(run: Path, symptom: documents.Row) -> list[str]:
+    """Timing decides which checks see a bug, so one of them alone could pass a side that still has it.
+
+    The other violations of the symptom's situation or history therefore count too, unless another known defect has caused them.
+    """
+    verdict = documents.document(run / "verdict.json", properties=list, violations=list)
+    checked = {row["name"] for row in verdict["properties"]}
+    if symptom["property"] not in checked:
+        return []
+    nearby = (one for one in verdict["violations"] if one["status"] == "violated" and one.get("situation", "") == symptom["situation"])
+    together = {one["property"] for one in nearby if one.get("defect") in (None, "", symptom["defect"])}
+    return sorted({symptom["property"], *together} & checked)
 
 
 def _locate(name: str) -> tuple[Path, str]:
