@@ -1,6 +1,7 @@
 #include "workloads/host/host_drive.h"
 
 #include <doctest/doctest.h>
+#include <unistd.h>
 
 #include <filesystem>
 #include <thread>
