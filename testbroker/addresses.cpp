@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 #include <netdb.h>
-#include <re2/re2.h>
 #include <sys/socket.h>
 
 #include <array>
@@ -56,53 +55,53 @@ Bound bind_port(const std::string& host, std::int64_t port) {
 
 std::int64_t port_of(NodeId node, std::int64_t first) { return first == 0 ? 0 : first + node - 1; }
 
-}  // namespace
+Endpoint reserve_port(Addresses& owner, const std::string& host, std::int64_t port) {
+  Bound bound = bind_port(host, port);
+  owner.reservations.push_back(std::move(bound.socket));
+  return bound.at;
+}
 
-Addresses Addresses::reserve(const Options& options, NodeId node) {
+Addresses reserve_requested_ports(const Options& options, NodeId node) {
   Addresses made;
-  const auto keep = [&made](Bound bound) {
-    made.reservations.push_back(std::move(bound.socket));
-    return bound.at;
-  };
-  const auto add = [&](const char* name, Bound outer) {
-    const Endpoint at = keep(std::move(outer));
-    made.listeners.push_back({name, at, at, {}});
-    if (!options.uses_proxy) return;
-    made.listeners.back().own = keep(bind_port(kLoopback, 0));
-    // A socket that was bound to port 0 would lose its port when the proxy stops listening.
-    made.listeners.back().for_proxy = bind_port(at.host, at.port).socket;
-  };
-  add("CLIENT", bind_port(options.host, port_of(node, options.port)));
-  if (options.metrics_port) made.metrics = keep(bind_port(options.host, port_of(node, *options.metrics_port)));
-  add("REPLICATION", bind_port(kLoopback, 0));
-  add("CONTROLLER", bind_port(kLoopback, 0));
-
-  const Endpoint& client = made.client().outer;
-  made.advertised = {options.advertised.host, static_cast<std::uint16_t>(port_of(node, options.advertised.port))};
-  if (made.advertised.host.empty()) made.advertised.host = is_unspecified(client.host) ? "localhost" : options.host;
-  if (made.advertised.port == 0) made.advertised.port = client.port;
+  for (const char* name : {"CLIENT", "REPLICATION", "CONTROLLER"}) made.listeners.push_back({.name = name});
+  if (options.port != 0) made.listeners[0].outer = reserve_port(made, options.host, port_of(node, options.port));
+  if (const std::int64_t first = options.metrics_port.value_or(0); first != 0)
+    made.metrics = reserve_port(made, options.host, port_of(node, first));
+  for (const NamedListener& listener : options.more_listeners) {
+    if (listener.at.port != 0) reserve_port(made, listener.at.host, listener.at.port);
+  }
   return made;
 }
 
-std::vector<nemesis::Fd> reserve_requested_ports(const Options& options) {
-  std::vector<nemesis::Fd> sockets;
-  const auto reserve = [&sockets](const std::string& host, std::int64_t port) {
-    if (port == 0) return;
-    try {
-      sockets.push_back(bind_port(host, port).socket);
-    } catch (const Failure&) {  // NOLINT(bugprone-empty-catch): the port's listener fails too, and names its option
-    }
-  };
-  for (NodeId node = 1; node <= options.nodes; ++node) {
-    reserve(options.host, port_of(node, options.port));
-    reserve(options.host, port_of(node, options.metrics_port.value_or(0)));
+void reserve_free_ports(Addresses& made, const Options& options) {
+  if (options.metrics_port == 0) made.metrics = reserve_port(made, options.host, 0);
+  for (ListenerAddresses& listener : made.listeners) {
+    if (listener.outer.port == 0)
+      listener.outer = reserve_port(made, &listener == &made.client() ? options.host : kLoopback, 0);
+    listener.own = options.uses_proxy ? reserve_port(made, kLoopback, 0) : listener.outer;
+    // A socket that was bound to port 0 would lose its port when the proxy stops listening.
+    if (options.uses_proxy) listener.for_proxy = bind_port(listener.outer.host, listener.outer.port).socket;
   }
-  reserve(options.control.host, options.control.port);
-  re2::StringPiece listeners(options.more_listeners);
-  std::string host;
-  for (std::uint16_t port = 0; RE2::FindAndConsume(&listeners, R"(://\[?([^,]*?)\]?:(\d+)(?:,|$))", &host, &port);)
-    reserve(host, port);
-  return sockets;
+}
+
+Endpoint advertised_address(const Options& options, NodeId node, const Endpoint& client) {
+  Endpoint at{options.advertised.host, static_cast<std::uint16_t>(port_of(node, options.advertised.port))};
+  if (at.host.empty()) at.host = is_unspecified(client.host) ? "localhost" : options.host;
+  if (at.port == 0) at.port = client.port;
+  return at;
+}
+
+}  // namespace
+
+std::vector<Addresses> Addresses::reserve(const Options& options, NodeId first, NodeId last) {
+  std::vector<Addresses> all;
+  for (NodeId node = first; node <= last; ++node) all.push_back(reserve_requested_ports(options, node));
+  for (NodeId node = first; node <= last; ++node) {
+    Addresses& made = all.at(node - first);
+    reserve_free_ports(made, options);
+    made.advertised = advertised_address(options, node, made.client().outer);
+  }
+  return all;
 }
 
 bool is_unspecified(const std::string& address) { return address == "0.0.0.0" || address == "::"; }

@@ -16,8 +16,9 @@ struct ListenerAddresses {
 };
 
 struct Addresses {
-  // Throws a Failure if a port cannot be reserved.
-  static Addresses reserve(const Options& options, NodeId node);
+  // Reserves the requested ports of the nodes `first` to `last` before any free one, because the kernel could otherwise
+  // pick a requested port as a free one. Throws a Failure if a port cannot be reserved.
+  static std::vector<Addresses> reserve(const Options& options, NodeId first, NodeId last);
 
   [[nodiscard]] const ListenerAddresses& client() const { return listeners.at(0); }
   [[nodiscard]] const ListenerAddresses& replication() const { return listeners.at(1); }
@@ -28,9 +29,6 @@ struct Addresses {
   std::optional<Endpoint> metrics;
   std::vector<nemesis::Fd> reservations;
 };
-
-// Call this before a free port is picked. The kernel could otherwise pick one that the options name.
-std::vector<nemesis::Fd> reserve_requested_ports(const Options& options);
 
 bool is_unspecified(const std::string& address);
 // Returns an address at which this machine reaches a socket that is bound to `address`.

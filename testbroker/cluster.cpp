@@ -151,7 +151,7 @@ env::Task<NodeId> Cluster::add_node() {
   if (!directory_.is_temporary())
     throw usage("a node cannot be added with --data, because the next start would take it for a voter");
   if (!options_.more_listeners.empty()) throw usage("a node cannot be added to a broker with several listeners");
-  if (std::ssize(addresses_) < node) addresses_.push_back(Addresses::reserve(options_, node));
+  if (std::ssize(addresses_) < node) addresses_.push_back(std::move(Addresses::reserve(options_, node, node)[0]));
   co_await launch(node);
   co_await accept_connections(node, true, true);
   co_await await_recovery();

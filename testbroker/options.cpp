@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "broker/base/config_text.h"
 #include "faults/requests/arguments.h"
 
 namespace ordeal::testbroker {
@@ -46,6 +47,20 @@ Endpoint parse_control(const std::string& text) {
   return {host.empty() ? kLoopback : without_brackets(host), static_cast<std::uint16_t>(port)};
 }
 
+std::vector<NamedListener> parse_more_listeners(const std::string& text) {
+  std::vector<NamedListener> listeners;
+  for (const std::string& part : config_text::split(text, ',')) {
+    std::string name;
+    std::string address;
+    if (!RE2::FullMatch(part, "(.+?)://(.*)", &name, &address))
+      throw usage("the listener " + part + ": expected NAME://HOST:PORT");
+    const Result<Endpoint> at = config_text::parse_endpoint(address);
+    if (!at) throw usage(fmt::format("the listener {}: {}", name, at.error().text));
+    listeners.push_back({name, *at});
+  }
+  return listeners;
+}
+
 void check_first_port(const char* option, std::int64_t port, NodeId nodes) {
   if (port < 0 || port > kPorts - nodes) throw usage(fmt::format("{} must be 0 to {}", option, kPorts - nodes));
 }
@@ -68,7 +83,7 @@ Options Options::parse(const json& given) {
                   .topics = arguments.integers("topics"),
                   .settings = arguments.texts("settings"),
                   .control_text = arguments.text("control", ""),
-                  .more_listeners = arguments.text("more_listeners", ""),
+                  .more_listeners = parse_more_listeners(arguments.text("more_listeners", "")),
                   .more_advertised = arguments.text("more_advertised", ""),
                   .awaits_settings = arguments.flag("awaits_settings", false)};
   check_first_port("--port", options.port, options.nodes);

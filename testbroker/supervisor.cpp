@@ -56,16 +56,11 @@ class Supervisor {
   explicit Supervisor(Options options) : options_(std::move(options)) {
     std::optional<nemesis::Companion> proxy;
     if (options_.uses_proxy) proxy = start_proxy();
-    requested_ports_ = reserve_requested_ports(options_);
-    std::vector<Addresses> addresses;
-    for (NodeId node = 1; node <= options_.nodes; ++node) addresses.push_back(Addresses::reserve(options_, node));
     world_ = std::make_unique<real::RealEnv>(trace_, 1);
-    auto listener = world_->network.listen(options_.control);
-    if (!listener) {
-      throw Failure(Blame::cluster, fmt::format("--control {}: {}", options_.control_text, listener.error().text),
-                    "choose another address, or use --control 0 for a free port");
-    }
-    listener_ = std::move(*listener);
+    // Every requested port is bound before the first free one is picked.
+    if (options_.control.port != 0) listen_for_control();
+    std::vector<Addresses> addresses = Addresses::reserve(options_, 1, options_.nodes);
+    if (options_.control.port == 0) listen_for_control();
     directory_ = std::make_unique<Directory>(options_);
     Settings generated;
     if (options_.awaits_settings) {
@@ -94,6 +89,15 @@ class Supervisor {
   }
 
  private:
+  void listen_for_control() {
+    auto listener = world_->network.listen(options_.control);
+    if (!listener) {
+      throw Failure(Blame::cluster, fmt::format("--control {}: {}", options_.control_text, listener.error().text),
+                    "choose another address, or use --control 0 for a free port");
+    }
+    listener_ = std::move(*listener);
+  }
+
   env::Task<> start() {
     try {
       co_await cluster_->start();
@@ -126,7 +130,6 @@ class Supervisor {
 
   Options options_;
   nemesis::Fd signals_ = stop_signals();
-  std::vector<nemesis::Fd> requested_ports_;
   NullTrace trace_;
   std::unique_ptr<real::RealEnv> world_;
   std::unique_ptr<env::Listener> listener_;
