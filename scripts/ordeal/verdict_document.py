@@ -4,6 +4,7 @@ from typing import Any, Literal, NotRequired, Required, TypedDict
 
 Outcome = Literal["pass", "fail", "unknown"]
 Status = Literal["violated", "unknown", "allowed"]
+Operation = dict[str, Any]
 
 
 class Property(TypedDict, total=False):
@@ -27,7 +28,7 @@ class Violation(TypedDict, total=False):
     status: Required[Status]
     title: Required[str]
     story: Required[list[str]]
-    operations: list[dict[str, Any]]
+    operations: list[Operation]
     records: list[dict[str, Any]]
     trace: list[dict[str, Any]]
     from_ns: int

@@ -45,6 +45,15 @@ def checked(run, of_checker=(), trial=(), list_all=None, **spec):
     return found
 
 
+def verdict_of_witness(run, violated, operations, trial=(), **more):
+    """Returns the verdict on one violation of the history, for Apache Kafka 4.4.0 with `--accept known`."""
+    (run / "faults.jsonl").touch()
+    failed = {"verdict": "fail", "sentence": violated, "reasons": [violated], "missing_evidence": []}
+    failed["violations"] = [{"property": violated, "status": "violated", "title": "", "story": [], "operations": operations, **more}]
+    failed["properties"] = [{"name": violated, "status": "violated", "violated": 1, "why": ""}]
+    return checked(run, failed, {"versions": {"kafka": "4.4.0"}, **dict(trial)}, list, situations=[], accepted_defects=["known"])["verdict"]
+
+
 def cases_of(run):
     cases = ElementTree.fromstring(junit.junit(model.load(run))).iter("testcase")
     return {case.get("name"): next((child.tag for child in case), "passed") for case in cases}

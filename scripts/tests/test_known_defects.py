@@ -1,15 +1,14 @@
 """Each known defect explains a violation only on its broker and releases, and within its bounds."""
 
 import dataclasses
-import json
 from datetime import datetime
 
 import pytest
+from test_harness_verdict import verdict_of_witness
 
 from ordeal.defects.explanation import Explainer
 from ordeal.defects.finding import Circumstance, Finding
 from ordeal.defects.table import KNOWN_DEFECTS, OLDEST
-from ordeal.trial import harness_verdict
 
 SKIPPED_MARKER = "Couldn't find leader endpoint for partitions Set(t-1, t-9) while trying to send transaction markers for e.1.a, these"
 SKIPPED_EPOCH = (
@@ -243,14 +242,8 @@ def test_a_skipped_epoch_explains_only_its_uncommitted_tail(tmp_path, lines, cir
 )
 def test_a_skipped_epoch_explains_a_witness_of_the_history_by_its_records(tmp_path, violated, witness, verdict):
     explainer_of(tmp_path, [SKIPPED_EPOCH.format(2, 1), TRUNCATION])
-    trial = {"target": "kafka", "versions": {"kafka": "4.4.0"}, "spec": {"accepted_defects": ["known"]}}
-    for name, content in (("trial.json", json.dumps(trial)), ("aggregates.json", "{}"), ("faults.jsonl", "")):
-        (tmp_path / name).write_text(content)
     operations = [{"function": function, "topic": "t", "partition": 9, "offset": offset} for function, offset in witness]
-    checked = {"verdict": "fail", "sentence": violated, "reasons": [violated], "missing_evidence": [], "counts": {}}
-    checked["violations"] = [{"property": violated, "status": "violated", "title": "", "story": [], "operations": operations}]
-    checked["properties"] = [{"name": violated, "status": "violated", "violated": 1, "why": ""}]
-    assert harness_verdict.complete(checked, tmp_path, None, list)["verdict"] == verdict
+    assert verdict_of_witness(tmp_path, violated, operations) == verdict
 
 
 @pytest.mark.parametrize(

@@ -4,9 +4,9 @@ import json
 from datetime import UTC, datetime
 
 import pytest
+from test_harness_verdict import verdict_of_witness
 
 from ordeal.defects import transactions
-from ordeal.trial import harness_verdict
 
 START_S, MONOTONIC_S = 1_800_000_000, 5000
 SKIP = "{} INFO Couldn't find leader endpoint for partitions Set({}) while trying to send transaction markers for a, these"
@@ -60,18 +60,12 @@ def verdict_of(run, monkeypatch, skipped_s, violated="input-processed-twice", fu
         f"Initialized transactionalId a with producerId 5\n{SKIP.format(stamp, given.get('partition', OFFSETS))}\n"
     )
     clock = given.get("clock", {"started": "2027-01-15T10:00:00+0200", "unix_minus_monotonic_ns": (START_S - MONOTONIC_S) * 10**9})
-    trial = {"target": "kafka", "versions": {"kafka": "4.4.0"}, "spec": {"accepted_defects": ["known"]}}
-    (run / "trial.json").write_text(json.dumps(trial | clock))
-    (run / "aggregates.json").write_text("{}")
     (run / "faults.jsonl").write_text(json.dumps({"event": "nemesis.start", "t": MONOTONIC_S * 10**9}) + "\n")
     monkeypatch.setattr(transactions, "exported", lambda _: iter(HISTORY))
     operations = [{"function": function, "topic": "t", "partition": 0, "offset": offset}]
     operations += [{"function": "send", "value": value} for value in given.get("values", ())]
     operations += [{"function": "audit", "topic": "out", "partition": 0, "offset": 15, "producer": {"id": 5}}]
-    violation = {"property": violated, "status": "violated", "title": "", "story": [], "operations": operations, "staged_by": ["a"]}
-    properties = [{"name": violated, "status": "violated", "violated": 1, "why": ""}]
-    checked = {"verdict": "fail", "sentence": violated, "reasons": [violated], "missing_evidence": [], "counts": {}}
-    return harness_verdict.complete(checked | {"properties": properties, "violations": [violation]}, run, None, list)["verdict"]
+    return verdict_of_witness(run, violated, operations, clock, staged_by=["a"])
 
 
 @pytest.mark.parametrize("partition", [OFFSETS, "out-0"])

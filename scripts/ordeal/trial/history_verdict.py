@@ -8,7 +8,7 @@ from ordeal.defects.finding import Circumstance, Finding
 from ordeal.defects.table import OF_TRANSACTION_INPUTS, OF_TRANSACTION_RECORDS
 from ordeal.defects.transactions import Span, Transactions
 from ordeal.trial.verdict_builder import VerdictBuilder
-from ordeal.verdict_document import Property, Violation
+from ordeal.verdict_document import Operation, Property, Violation
 
 OF_ONE_OFFSET = ("lost-write", "vanished-read", "inconsistent-offsets")  # the log has another record there, or none
 END_OFFSETS = ("audit_end", "list_end")  # functions of the history
@@ -73,19 +73,29 @@ def _finding(violation: Violation, times: tuple[int, int], transactions: Transac
 
 
 def _offsets_of_records(violation: Violation) -> dict[str, list[int]]:
-    """An end offset is that of no record. If it has regressed, the first and the last record that it excludes are affected."""
-    found: dict[str, list[int]] = {}
-    ends = []
+    """Returns the affected records of each partition in the witness. A partition is listed even if it has none."""
+    located: dict[str, list[Operation]] = {}
     for operation in (one for one in violation["operations"] if one.get("topic") is not None):
-        of_partition = found.setdefault(f"{operation['topic']}/{operation['partition']}", [])  # it is listed even without an offset
+        of_partition = located.setdefault(f"{operation['topic']}/{operation['partition']}", [])
         if operation["offset"] is not None:
-            is_end = operation.get("function") in END_OFFSETS
-            ends.append(operation["offset"] if is_end else operation["offset"] + 1)
-            if not is_end:
-                of_partition.append(operation["offset"])
-    if violation["property"] == "end-offset-regression" and ends:
-        return {partition: sorted({min(ends), max(ends) - 1}) for partition in found}
-    return found
+            of_partition.append(operation)
+    select = _excluded_by_regression if violation["property"] == "end-offset-regression" else _named_records
+    return {partition: select(operations) for partition, operations in located.items()}
+
+
+def _named_records(operations: list[Operation]) -> list[int]:
+    return [one["offset"] for one in operations if not _reports_end(one)]
+
+
+def _excluded_by_regression(operations: list[Operation]) -> list[int]:
+    """Returns the first and the last record that lie beyond the regressed end offset. A record implies an end after it."""
+    ends = [one["offset"] if _reports_end(one) else one["offset"] + 1 for one in operations]
+    return sorted({min(ends), max(ends) - 1}) if ends else []
+
+
+def _reports_end(operation: Operation) -> bool:
+    """An end offset is that of no record."""
+    return operation.get("function") in END_OFFSETS
 
 
 def _affected(violation: Violation, transactions: Transactions) -> list[Span]:
