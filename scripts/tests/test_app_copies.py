@@ -115,6 +115,26 @@ def test_the_live_check_reports_only_a_lasting_violation_of_the_requested_guaran
 
 
 @pytest.mark.parametrize(
+    ("resume", "joins", "transactional", "has_alarm"),
+    [("", False, True, False), ("offsets", False, True, True), ("", True, True, True), ("", False, False, True)],
+)
+def test_separate_commits_raise_no_alarm_if_the_application_may_resume_from_checkpoints(
+    monkeypatch, resume, joins, transactional, has_alarm
+):
+    monkeypatch.setattr(live_check, "LAG_S", 0)
+    recording = Recording(3, promise="exactly-once", resume=resume)
+    if joins:
+        recording.assign(1)
+    recording.output(0, 1, 2, producer=1, transactional=transactional)
+    if transactional:
+        recording.end(1)
+    recording.commit(3)
+    check = live_check.LiveCheck(recording.collector, recording.logs)
+    check.examine("kill")
+    assert ("committed separately" in check.confirmed()) == has_alarm
+
+
+@pytest.mark.parametrize(
     ("arguments", "obstacle"),
     [("", ""), ("--time 1m", "--time"), ("--target kafka", "--target kafka"), ("--app-sink file:/var/dump", "that Ordeal does not start")],
 )

@@ -93,7 +93,7 @@ RECIPES = {
     ),
     "streams-group-window": Recipe(streams, f"window {STREAMS_GROUP}", shows="are windows"),
     "streams-group-window-wrong": Recipe(streams, f"window --no-changelog {STREAMS_GROUP}", "", "app-lost-input", "has no output"),
-    "flink": Recipe(flink, "EXACTLY_ONCE", shows="ignored rewound offsets"),
+    "flink": Recipe(flink, "EXACTLY_ONCE", "--fail-fast", shows="ignored rewound offsets"),
     "flink-wrong": Recipe(flink, "AT_LEAST_ONCE", CHECKPOINTS, "app-doubled-output", "resumed from a point before"),
     "spring": Recipe(spring, "", "--app-expect 1", shows="went to app-out-dlt"),
     "spring-discard-wrong": Recipe(spring, "--discard", "--app-expect 1", "app-lost-input", "has no output"),

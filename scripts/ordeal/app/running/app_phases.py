@@ -339,7 +339,7 @@ class AppPhases:
         last_activities = recovery.last_activities([one.instance for one in calm.relapses] if calm else ()) if recovery else []
         final, doubts = self.read_to_end()
         self.warmup.proposed += alternatives.infer(self.collector, final, self.warmup.filtered, self._faults_from_ms)
-        if not self.app.resume and app_resumption.is_unclear(self.app, final):
+        if app_resumption.is_unclear(self.app, final):
             self.warmup.proposed += app_resumption.settle(self.processes, final, self._target.credentials)
         evidence = self._final_evidence(final, drain.blocking_topics)
         evidence.cluster_doubts[:0] = doubts

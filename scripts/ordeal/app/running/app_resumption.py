@@ -23,6 +23,8 @@ FILE = "resumed.jsonl"
 
 def is_unclear(app: App, logs: Logs) -> bool:
     """The members of a consumer group are taken to resume from its offsets."""
+    if app.resume:
+        return False
     outcomes = {record.batch.outcome for topic in app.output_topics for record in logs.records[topic]}
     transactional = {commit.batch.producer >= 0 for commit in logs.commits if commit.group == app.group}
     return transactional == {False} and "committed" in outcomes and "plain" not in outcomes and app.group not in logs.joined

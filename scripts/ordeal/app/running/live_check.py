@@ -8,6 +8,7 @@ from ordeal.app.checking.properties import Property
 from ordeal.app.declared import guarantees
 from ordeal.app.logs import Logs
 from ordeal.app.recorded.state import States
+from ordeal.app.running import app_resumption
 from ordeal.app.running.collector import Collector
 from ordeal.app.running.instances import SinkFailed
 from ordeal.terminal import count
@@ -66,4 +67,6 @@ class LiveCheck:
         evidence = replace(self._collector.collect(self._logs, records), settle_s=self._app.settle_s)
         evidence.states = States(self._app, evidence, records).check()
         found = {of: {one.subject for one in of.check(evidence)} for of in self._required if not of.absent(evidence)}
+        if properties.WITHOUT_COMMIT in found and app_resumption.is_unclear(self._app, self._logs):
+            del found[properties.WITHOUT_COMMIT]  # it may resume from checkpoints, which is tested only after the steps
         return {of: inputs for of, inputs in found.items() if inputs}, bool(evidence.stages or evidence.windows or evidence.totals)
