@@ -9,7 +9,8 @@ if(ORDEAL_GCC)
   # batch for a header.
   target_compile_options(ordeal_flags INTERFACE -Wshadow=local -Winvalid-pch -Wno-mismatched-new-delete -Wno-subobject-linkage)
 else()
-  target_compile_options(ordeal_flags INTERFACE -Wshadow -Wno-missing-designated-field-initializers -Wno-c2y-extensions)  # doctest's __COUNTER__
+  # doctest uses __COUNTER__, and with Clang it includes <ciso646>, which warns that it is obsolete.
+  target_compile_options(ordeal_flags INTERFACE -Wshadow -Wno-missing-designated-field-initializers -Wno-c2y-extensions -Wno-cpp)
 endif()
 # Checksums by the processor's own instructions. On Arm, characters and fractions are computed as on x86: a seed is to
 # mean the same world on both.

@@ -219,7 +219,7 @@ class Judge {
     malformed_batches();
     required_faults();
     if (const std::uint64_t dropped = evidence_.dropped_trace_events(); dropped > 0) {
-      const std::string text = fmt::format("the brokers dropped {} trace events", grouped(dropped));
+      const std::string text = fmt::format("the brokers' traces lack {} events", grouped(dropped));
       const bool matters = context_.settings.acks != Acks::all || context_.settings.unclean;
       if (matters)
         unknown(text + ", which are needed to determine what these settings guarantee");
