@@ -17,7 +17,7 @@ from harness import command, environment, ordeal, processes_of, told, until
 from ordeal import Broker, OrdealError
 from ordeal.bench import abilities
 from ordeal.kafka import admin
-from ordeal.throwaway.container import unknown_variables
+from ordeal.throwaway.container import broker_of, unknown_variables
 
 
 @pytest.fixture(autouse=True)
@@ -121,6 +121,13 @@ def test_a_port_in_use(tmp_path):
     with socket.create_server(("127.0.0.1", 0)) as taken:
         done = ordeal(tmp_path, "broker", "--port", str(taken.getsockname()[1]))
     assert done.returncode == 3 and "is in use" in done.stderr and "--port 0" in done.stderr, told(done)
+
+
+def test_the_port_of_a_further_listener_is_in_use():
+    with socket.create_server(("127.0.0.1", 0)) as taken:
+        port = taken.getsockname()[1]
+        with pytest.raises(OrdealError, match=f"port {port} of 127.0.0.1 is in use"):
+            broker_of({"KAFKA_LISTENERS": f"CLIENT://127.0.0.1:0,PLAINTEXT://127.0.0.1:{port}"}).start()
 
 
 @pytest.mark.ci
