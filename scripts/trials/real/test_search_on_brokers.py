@@ -21,7 +21,7 @@ from ordeal.situations.cluster import Cluster
 from ordeal.situations.disturbances import ELECTION, REBUILD, RESTART
 from ordeal.situations.episode import QUIET, Episode
 from ordeal.situations.journal import Journal, read_events
-from ordeal.situations.outcomes import Violation
+from ordeal.situations.outcomes import Ambiguous, NotReached, Violation
 from ordeal.situations.pursuit import Pursuit, offered_on
 from ordeal.situations.search import search
 from ordeal.situations.search.cases import START, STOP, SUBJECTS, Case, Step
@@ -32,7 +32,7 @@ from ordeal.situations.search.operations import groups
 from ordeal.situations.search.operations import logs as logs_operations
 from ordeal.situations.search.operations.base import COMPACTION
 from ordeal.situations.search.operations.transactions import TransactionClients
-from ordeal.situations.search.player import Failure, Players
+from ordeal.situations.search.player import Failure, Player, Players
 from ordeal.situations.search.restarts import Restart
 from ordeal.situations.settings import REQUIRED
 from ordeal.tail import Tail
@@ -105,6 +105,23 @@ def test_a_correct_cluster_passes_cases_of_every_subject(built, tmp_path):
     events = events_of_generation(tmp_path, SUBJECTS, nodes=4)
     assert [event for event in events if event["event"] == "violation" or event.get("is_undecided")] == []
     assert {event["situation"] for event in events if event["event"] == "reached"} == SUBJECTS.keys()
+
+
+@pytest.mark.parametrize(
+    ("reasons", "expected"),
+    [([Ambiguous], ["missed", "reached"]), ([NotReached], ["missed"]), ([Ambiguous] * search.ATTEMPTS, ["missed"] * search.ATTEMPTS)],
+)
+def test_a_subject_gets_another_case_if_its_only_one_was_ambiguous(built, tmp_path, monkeypatch, reasons, expected):
+    waiting = list(reasons)
+
+    def play_disturbed(*_):
+        if waiting:
+            raise waiting.pop()("it was not compared")
+
+    monkeypatch.setattr(search, "CASES", 1)
+    monkeypatch.setattr(Player, "play_disturbed", play_disturbed)
+    events = events_of_generation(tmp_path, ["generated-fetch-session"])
+    assert [event["event"] for event in events if event["event"] in ("missed", "reached")] == expected
 
 
 def test_a_bug_that_needs_no_disturbance_breaks_a_prediction(built):

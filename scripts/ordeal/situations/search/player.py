@@ -19,7 +19,7 @@ from ordeal.situations.cluster import Cluster
 from ordeal.situations.disturbances import ELECTION, RESTART, RETURN
 from ordeal.situations.episode import OFFLOAD, TOPIC_PREFIX
 from ordeal.situations.faults import hosts
-from ordeal.situations.outcomes import NotReached, Overdue, Unserved, Violation
+from ordeal.situations.outcomes import Ambiguous, NotReached, Overdue, Unserved, Violation
 from ordeal.situations.search import rules
 from ordeal.situations.search.cases import START, STOP, Case, Step
 from ordeal.situations.search.operations.base import COMPACTION, RELOAD, Clients
@@ -95,7 +95,7 @@ class Player:
         elif not step or case.is_disturbance(step):
             raise error
         elif run.is_ambiguous:
-            raise NotReached("a retried request may have taken effect twice")
+            raise Ambiguous("a retried request may have taken effect twice")
         elif not run.is_compared and (keys := settings.changing_responses(run.cluster.given_settings)):
             raise NotReached(f"a response is not the predicted one, which {keys[0]} may explain")
         elif isinstance(error, Difference):

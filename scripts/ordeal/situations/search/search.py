@@ -13,7 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 from ordeal.situations import settings
 from ordeal.situations.cluster import Cluster
 from ordeal.situations.journal import Journal
-from ordeal.situations.outcomes import NotReached, Unsupported
+from ordeal.situations.outcomes import Ambiguous, NotReached, Unsupported
 from ordeal.situations.search import restarts
 from ordeal.situations.search.cases import SUBJECTS, CaseGenerator
 from ordeal.situations.search.examination import Examination, Inconclusive
@@ -25,6 +25,7 @@ CASES, RESTARTS = 55, 3  # per generation; a slower broker gets fewer of both
 CASES_ALONE = 84  # most of a generation's time goes to its restarts
 GENERATION_MAX_S = 80
 EXAMINATIONS_MAX = 3  # per generation, of failures that do not recur
+ATTEMPTS = 3  # per generation, for a subject whose cases are all ambiguous
 
 
 class Search:
@@ -51,10 +52,18 @@ class Search:
 
     def run_generation(self, stopped: Stopper) -> None:
         """No other fault may be active. The trial's end abandons the cases, but not the examination of one that has failed."""
+        subjects = list(self._generators)
+        # A slower broker gets one case per subject, so one lost response could leave that subject untested.
+        for _ in range(ATTEMPTS):
+            if not (subjects := self._run_cases(subjects, stopped)):
+                break
+
+    def _run_cases(self, subjects: Collection[str], stopped: Stopper) -> list[str]:
+        """Returns the subjects whose cases were all ambiguous."""
         cluster = self._cluster
         kinds = list(itertools.islice(self._restarts, math.ceil(RESTARTS / cluster.time_scale)))
         count = max(1, round((CASES_ALONE if self._is_alone else CASES / cluster.time_scale) / len(self._generators)))
-        cases = [generator.generate(kinds) for generator in self._generators.values() for _ in range(count)]
+        cases = [self._generators[subject].generate(kinds) for subject in subjects for _ in range(count)]
 
         def generation_of(players: Players) -> Generation:
             generation = Generation(players, stopped, self._victim(kinds))
@@ -79,6 +88,8 @@ class Search:
         self._examine(generation, [one for one in failures if not (cluster.is_foreign and one.is_plain)])
         if self._lockstep and not cluster.faults.over.is_set():
             self._lockstep.compare([case for case, _ in cases], generation_of)
+        settled = {case.subject for (case, _), outcome in zip(cases, outcomes) if not isinstance(outcome, Ambiguous)}
+        return [subject for subject in subjects if subject not in settled]
 
     def _victim(self, kinds: Collection[restarts.Restart]) -> int:
         """A request that Apache Kafka has forwarded to an isolated controller blocks all others for 30 s."""
