@@ -19,10 +19,6 @@ class NoValidResponse(NotReached):
     """The request may still take effect, at any time."""
 
 
-class Ambiguous(NotReached):
-    """A response differs, but an earlier request was retried and may have taken effect twice."""
-
-
 class Unserved(NotReached):
     """A fault or another episode's election can explain this, but not in `attempts` successive episodes on a healthy cluster."""
 

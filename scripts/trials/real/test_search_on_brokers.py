@@ -21,7 +21,7 @@ from ordeal.situations.cluster import Cluster
 from ordeal.situations.disturbances import ELECTION, REBUILD, RESTART
 from ordeal.situations.episode import QUIET, Episode
 from ordeal.situations.journal import Journal, read_events
-from ordeal.situations.outcomes import Ambiguous, NotReached, Violation
+from ordeal.situations.outcomes import NotReached, Violation
 from ordeal.situations.pursuit import Pursuit, offered_on
 from ordeal.situations.search import search
 from ordeal.situations.search.cases import START, STOP, SUBJECTS, Case, Step
@@ -32,7 +32,7 @@ from ordeal.situations.search.operations import groups
 from ordeal.situations.search.operations import logs as logs_operations
 from ordeal.situations.search.operations.base import COMPACTION
 from ordeal.situations.search.operations.transactions import TransactionClients
-from ordeal.situations.search.player import Failure, Player, Players
+from ordeal.situations.search.player import Ambiguous, Failure, Player, Players
 from ordeal.situations.search.restarts import Restart
 from ordeal.situations.settings import REQUIRED
 from ordeal.tail import Tail

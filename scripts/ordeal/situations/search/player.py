@@ -19,7 +19,7 @@ from ordeal.situations.cluster import Cluster
 from ordeal.situations.disturbances import ELECTION, RESTART, RETURN
 from ordeal.situations.episode import OFFLOAD, TOPIC_PREFIX
 from ordeal.situations.faults import hosts
-from ordeal.situations.outcomes import Ambiguous, NotReached, Overdue, Unserved, Violation
+from ordeal.situations.outcomes import NotReached, Overdue, Unserved, Violation
 from ordeal.situations.search import rules
 from ordeal.situations.search.cases import START, STOP, Case, Step
 from ordeal.situations.search.operations.base import COMPACTION, RELOAD, Clients
@@ -28,6 +28,10 @@ from ordeal.situations.search.restarts import Restart, Ticket
 from ordeal.situations.search.run import Difference, Run, View
 
 CLEAN_UP_S, POLL_S = 2, 0.1
+
+
+class Ambiguous(NotReached):
+    """A response differs, but an earlier request was retried and may have taken effect twice."""
 
 
 @dataclass

@@ -13,13 +13,13 @@ from concurrent.futures import ThreadPoolExecutor
 from ordeal.situations import settings
 from ordeal.situations.cluster import Cluster
 from ordeal.situations.journal import Journal
-from ordeal.situations.outcomes import Ambiguous, NotReached, Unsupported
+from ordeal.situations.outcomes import NotReached, Unsupported
 from ordeal.situations.search import restarts
 from ordeal.situations.search.cases import SUBJECTS, CaseGenerator
 from ordeal.situations.search.examination import Examination, Inconclusive
 from ordeal.situations.search.generation import Generation, Stopper
 from ordeal.situations.search.lockstep import Lockstep
-from ordeal.situations.search.player import Failure, Players
+from ordeal.situations.search.player import Ambiguous, Failure, Players
 
 CASES, RESTARTS = 55, 3  # per generation; a slower broker gets fewer of both
 CASES_ALONE = 84  # most of a generation's time goes to its restarts
