@@ -15,7 +15,7 @@ from pathlib import Path
 import pytest
 from harness import UNTIL_CHECKED, ordeal, processes_of, start, told, until, until_driving, verdict
 
-from ordeal import paths
+from ordeal import Broker, paths
 from ordeal.config import clients
 from ordeal.terminal import Terminal
 
@@ -148,6 +148,17 @@ def test_a_position_that_the_log_does_not_have_is_an_error_and_no_jump(cluster, 
     assert not records
     assert errors[0]["error"] in ("OFFSET_OUT_OF_RANGE", "_AUTO_OFFSET_RESET"), errors
     assert (errors[0]["topic"], errors[0]["partition"]) == (topic, 0)
+
+
+@pytest.mark.ci
+@pytest.mark.parametrize("adapter", ["java"], indirect=True)
+def test_a_new_epoch_is_reported_with_the_rejected_batch(built, adapter):
+    """The adapter learns of both only from the library's log."""
+    with Broker(topics={"t": 1}) as broker, broker.fail("Produce", "OUT_OF_ORDER_SEQUENCE_NUMBER"):
+        adapter.ask("ready", "producer", id=1, config=producer_config(broker))
+        reset = adapter.ask("reset", "send", id=1, records=[{"tag": 0, "topic": "t", "partition": 0, "key": None, "value": encoded("v")}])
+    assert reset["new_epoch"] == reset["old_epoch"] + 1
+    assert [(one["topic"], one["sequence"], one["error"]) for one in reset["refused"]] == [("t", 0, "OUT_OF_ORDER_SEQUENCE_NUMBER")]
 
 
 def test_only_what_was_never_tried_is_vouched_for(adapter):
