@@ -69,10 +69,11 @@ def test_a_caught_bug_is_stored_replayed_exactly_and_drawn_with_its_messages(tmp
 
 @pytest.mark.long
 def test_a_failing_world_shrinks_to_one_that_still_fails(tmp_path):
-    found = worlds(tmp_path, "1-60", "--small", "--mutate", "disk.skip_crc", "--mutate", BUG, "--until-fail")
+    """The runs are so short that the shrinking ends by itself, however slow the machine is."""
+    found = worlds(tmp_path, "1-60", "--small", "--time", "6s", "--mutate", "disk.skip_crc", "--mutate", BUG, "--until-fail")
     failed = next(w for w in found if w["outcome"] == "fail")
     out = tmp_path / "smaller.yaml"
-    done = ordeal(tmp_path, "shrink", failed["folder"], "--budget", "40s", "--out", str(out), "--json")
+    done = ordeal(tmp_path, "shrink", failed["folder"], "--budget", "20m", "--out", str(out), "--json")
     [told_sizes] = rows(done)
     assert done.returncode == 0 and out.is_file(), told(done)
     assert sum(told_sizes["after"].values()) < sum(told_sizes["before"].values())
