@@ -99,6 +99,12 @@ void check_reply(const Probe& probe) {
   CHECK_MESSAGE(response.has_value(), (response ? std::string() : response.error().text));
 }
 
+bool has_unregistered_broker(const Probe& probe) {
+  if (!probe.reply) return false;
+  const auto response = wire::decode_response<wire::UnregisterBrokerResponse>(*probe.reply, 0);
+  return response && response->body.error_code == ErrorCode::none;
+}
+
 // Sends requests of every API in turn, `rounds` times.
 void probe_every_api(std::uint64_t seed, int rounds) {
   BrokerWorld world(few_partitions());
@@ -106,6 +112,12 @@ void probe_every_api(std::uint64_t seed, int rounds) {
   check_alive(world, "the start");
   Random random(seed);
   int responses = 0;
+  // After UnregisterBroker, the only broker leads nothing until a heartbeat has failed and it has registered again.
+  Instant registered_by = world.world.now();
+  const auto check_alive_once_registered = [&](const std::string& after) {
+    if (world.world.now() < registered_by) world.world.run_for(registered_by - world.world.now());
+    check_alive(world, after);
+  };
   for (int round = 0; round < rounds; ++round) {
     wire::for_each_request([&]<class Request>() {
       const ProbePtr probe = random_probe<Request>(random);
@@ -113,9 +125,11 @@ void probe_every_api(std::uint64_t seed, int rounds) {
       put_question(world, probe);
       check_reply<Request>(*probe);
       responses += probe->reply ? 1 : 0;
-      if (random.chance(1, 8)) check_alive(world, probe->what);
+      if (std::is_same_v<Request, wire::UnregisterBrokerRequest> && has_unregistered_broker(*probe))
+        registered_by = world.world.now() + 2 * world.config.broker_heartbeat_interval;
+      if (random.chance(1, 8)) check_alive_once_registered(probe->what);
     });
-    check_alive(world, fmt::format("round {} of seed {}", round, seed));
+    check_alive_once_registered(fmt::format("round {} of seed {}", round, seed));
   }
   CHECK(responses > rounds * 10);
   world.world.kill(1);
