@@ -21,7 +21,8 @@ Failure bad_host(const std::string& host, const char* reason) {
 }
 
 // Binds the port without listening. The node can still bind it, and the kernel does not assign it to another socket.
-Bound bind_port(const std::string& host, std::int64_t port) {
+// `remedy` tells the user how to choose another port.
+Bound bind_port(const std::string& host, std::int64_t port, const std::string& remedy = "") {
   const addrinfo hints{.ai_socktype = SOCK_STREAM};
   addrinfo* list = nullptr;
   if (const int code = ::getaddrinfo(host.c_str(), std::to_string(port).c_str(), &hints, &list); code != 0)
@@ -38,8 +39,7 @@ Bound bind_port(const std::string& host, std::int64_t port) {
     const int code = errno;
     if (code != EADDRINUSE && code != EACCES) throw bad_host(host, std::strerror(code));
     throw Failure(Blame::cluster,
-                  fmt::format("port {} of {} {}", port, host, code == EACCES ? "requires root" : "is in use"),
-                  "choose another port with --port, or use --port 0 for a free one");
+                  fmt::format("port {} of {} {}", port, host, code == EACCES ? "requires root" : "is in use"), remedy);
   }
   sockaddr_storage local{};
   socklen_t size = sizeof local;
@@ -55,20 +55,26 @@ Bound bind_port(const std::string& host, std::int64_t port) {
 
 std::int64_t port_of(NodeId node, std::int64_t first) { return first == 0 ? 0 : first + node - 1; }
 
-Endpoint reserve_port(Addresses& owner, const std::string& host, std::int64_t port) {
-  Bound bound = bind_port(host, port);
+Endpoint reserve_port(Addresses& owner, const std::string& host, std::int64_t port, const std::string& remedy = "") {
+  Bound bound = bind_port(host, port, remedy);
   owner.reservations.push_back(std::move(bound.socket));
   return bound.at;
+}
+
+std::string remedy_with(const char* option) {
+  return fmt::format("choose another port with {0}, or use {0} 0 for a free one", option);
 }
 
 Addresses reserve_requested_ports(const Options& options, NodeId node) {
   Addresses made;
   for (const char* name : {"CLIENT", "REPLICATION", "CONTROLLER"}) made.listeners.push_back({.name = name});
-  if (options.port != 0) made.listeners[0].outer = reserve_port(made, options.host, port_of(node, options.port));
+  if (options.port != 0)
+    made.listeners[0].outer = reserve_port(made, options.host, port_of(node, options.port), remedy_with("--port"));
   if (const std::int64_t first = options.metrics_port.value_or(0); first != 0)
-    made.metrics = reserve_port(made, options.host, port_of(node, first));
-  for (const NamedListener& listener : options.more_listeners) {
-    if (listener.at.port != 0) reserve_port(made, listener.at.host, listener.at.port);
+    made.metrics = reserve_port(made, options.host, port_of(node, first), remedy_with("--metrics-port"));
+  for (const ListenerAddress& listener : options.more_listeners) {
+    if (const Endpoint& at = listener.endpoint; at.port != 0)
+      reserve_port(made, at.host, at.port, "choose another port for the listener " + listener.name);
   }
   return made;
 }

@@ -50,8 +50,8 @@ Settings of_addresses(const Options& options, const std::vector<Addresses>& all,
     if (options.uses_proxy && &listener != &own.client())
       advertised.push_back(listener.name + "://" + address_text(listener.outer));
   }
-  for (const NamedListener& listener : options.more_listeners)
-    listeners.push_back(listener.name + "://" + address_text(listener.at));
+  for (const ListenerAddress& listener : options.more_listeners)
+    listeners.push_back(listener.name + "://" + address_text(listener.endpoint));
   if (!options.more_advertised.empty()) advertised.push_back(options.more_advertised);
   Settings settings{{"node.id", std::to_string(node)},
                     {"controller.quorum.voters", fmt::to_string(fmt::join(voters, ","))},

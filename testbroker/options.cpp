@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "broker/base/config_text.h"
+#include "broker/base/config_listeners.h"
 #include "faults/requests/arguments.h"
 
 namespace ordeal::testbroker {
@@ -47,18 +47,10 @@ Endpoint parse_control(const std::string& text) {
   return {host.empty() ? kLoopback : without_brackets(host), static_cast<std::uint16_t>(port)};
 }
 
-std::vector<NamedListener> parse_more_listeners(const std::string& text) {
-  std::vector<NamedListener> listeners;
-  for (const std::string& part : config_text::split(text, ',')) {
-    std::string name;
-    std::string address;
-    if (!RE2::FullMatch(part, "(.+?)://(.*)", &name, &address))
-      throw usage("the listener " + part + ": expected NAME://HOST:PORT");
-    const Result<Endpoint> at = config_text::parse_endpoint(address);
-    if (!at) throw usage(fmt::format("the listener {}: {}", name, at.error().text));
-    listeners.push_back({name, *at});
-  }
-  return listeners;
+std::vector<ListenerAddress> parse_more_listeners(const std::string& text) {
+  Result<std::vector<ListenerAddress>> listeners = parse_listeners("listeners", text, kEveryAddress);
+  if (!listeners) throw usage(listeners.error().text);
+  return std::move(*listeners);
 }
 
 void check_first_port(const char* option, std::int64_t port, NodeId nodes) {

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/base/config.h"
 #include "broker/base/types.h"
 #include "faults/requests/failure.h"
 
@@ -23,11 +24,6 @@ using Topics = std::map<std::string, std::int64_t>;  // the number of partitions
 
 inline constexpr NodeId kNodesMax = 7;
 inline constexpr const char* kLoopback = "127.0.0.1";
-
-struct NamedListener {
-  std::string name;
-  Endpoint at;
-};
 
 struct Options {
   static Options parse(const json& given);  // throws a Failure
@@ -44,9 +40,9 @@ struct Options {
   std::string certificates;  // the directory of those that the parent has generated, if the listeners use TLS
   std::string control_text;  // as it was given; empty if only the parent process may use the control API
   Endpoint control{kLoopback, 0};
-  std::vector<NamedListener> more_listeners;  // of a single node
-  std::string more_advertised;                // in the form of Kafka's setting
-  bool awaits_settings = false;               // the parent process generates some when it knows the directory
+  std::vector<ListenerAddress> more_listeners;  // of a single node
+  std::string more_advertised;                  // in the form of Kafka's setting
+  bool awaits_settings = false;                 // the parent process generates some when it knows the directory
 };
 
 std::string address_text(const Endpoint& at);  // with brackets around an IPv6 address

@@ -18,28 +18,13 @@ std::string given_or(const BrokerConfig& config, std::string_view key, std::stri
   return std::string(found == config.given.end() ? fallback : found->second);
 }
 
-std::string every_address() { return "0.0.0.0"; }
-
 std::string own_host_name() {
   std::array<char, 256> name{};
   return ::gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "localhost";
 }
 
-Result<Listeners> parse_addresses(const BrokerConfig& config, std::string_view key, std::string (*default_host)()) {
-  Listeners listeners;
-  for (const std::string& part : config_text::split(given_or(config, key), ',')) {
-    const std::size_t at = part.find("://");
-    if (at == std::string::npos) return config_text::wrong(fmt::format("{}: '{}' is not NAME://host:port", key, part));
-    const std::string address = part.substr(at + 3);
-    Result<Endpoint> endpoint =
-        config_text::parse_endpoint(address.rfind(':') == 0 ? default_host() + address : address);
-    if (!endpoint) return fail(endpoint.error().at(key));
-    listeners.push_back({part.substr(0, at), std::move(*endpoint)});
-  }
-  std::ranges::sort(listeners);
-  if (const auto twice = std::ranges::adjacent_find(listeners, {}, &ListenerAddress::name); twice != listeners.end())
-    return config_text::wrong(fmt::format("{}: {} is listed twice", key, twice->name));
-  return listeners;
+Result<Listeners> parse_addresses(const BrokerConfig& config, std::string_view key, const std::string& default_host) {
+  return parse_listeners(key, given_or(config, key), default_host);
 }
 
 Status assign_roles(BrokerConfig& config) {
@@ -94,6 +79,22 @@ Status assign_protocols(BrokerConfig& config) {
 
 }  // namespace
 
+Result<Listeners> parse_listeners(std::string_view key, const std::string& text, const std::string& default_host) {
+  Listeners listeners;
+  for (const std::string& part : config_text::split(text, ',')) {
+    const std::size_t at = part.find("://");
+    if (at == std::string::npos) return config_text::wrong(fmt::format("{}: '{}' is not NAME://host:port", key, part));
+    const std::string address = part.substr(at + 3);
+    Result<Endpoint> endpoint = config_text::parse_endpoint(address.rfind(':') == 0 ? default_host + address : address);
+    if (!endpoint) return fail(endpoint.error().at(key));
+    listeners.push_back({part.substr(0, at), std::move(*endpoint)});
+  }
+  std::ranges::sort(listeners);
+  if (const auto twice = std::ranges::adjacent_find(listeners, {}, &ListenerAddress::name); twice != listeners.end())
+    return config_text::wrong(fmt::format("{}: {} is listed twice", key, twice->name));
+  return listeners;
+}
+
 Status check_listener_prefixes(const BrokerConfig& config, const ConfigMap& settings) {
   for (const auto& [key, value] : settings) {
     const ConfigKey* base = config_text::ruling_key(key);
@@ -117,16 +118,16 @@ std::optional<SecurityProtocol> find_security_protocol(std::string_view name) {
 }
 
 Status fill_listeners(BrokerConfig& config) {
-  Result<Listeners> listeners = parse_addresses(config, "listeners", every_address);
+  Result<Listeners> listeners = parse_addresses(config, "listeners", kEveryAddress);
   if (!listeners) return fail(listeners.error());
   config.listeners = std::move(*listeners);
   ORDEAL_TRY(assign_roles(config));
   ORDEAL_TRY(assign_protocols(config));
   ORDEAL_TRY(check_listener_prefixes(config, config.given));
-  const Result<Listeners> advertised = parse_addresses(config, "advertised.listeners", own_host_name);
+  const Result<Listeners> advertised = parse_addresses(config, "advertised.listeners", own_host_name());
   if (!advertised) return fail(advertised.error());
   config.advertised_listeners = config.listeners;
-  Listeners addresses = parse_addresses(config, "listeners", own_host_name).value();
+  Listeners addresses = parse_addresses(config, "listeners", own_host_name()).value();
   addresses.insert(addresses.end(), advertised->begin(), advertised->end());
   for (const ListenerAddress& address : addresses) {
     const auto own = std::ranges::find(config.advertised_listeners, address.name, &ListenerAddress::name);

@@ -2,13 +2,16 @@
 #pragma once
 
 #include <optional>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "broker/base/config.h"
 
 namespace ordeal {
 
 inline constexpr std::string_view kListenerPrefix = "listener.name.";
+inline constexpr const char* kEveryAddress = "0.0.0.0";
 
 std::optional<SecurityProtocol> find_security_protocol(std::string_view name);  // in any case
 constexpr bool uses_tls(SecurityProtocol protocol) {
@@ -18,6 +21,9 @@ constexpr bool uses_sasl(SecurityProtocol protocol) {
   return protocol == SecurityProtocol::sasl_plaintext || protocol == SecurityProtocol::sasl_ssl;
 }
 
+// Parses "NAME://host:port,...", the value of the setting `key`. The result is sorted by name.
+Result<std::vector<ListenerAddress>> parse_listeners(std::string_view key, const std::string& text,
+                                                     const std::string& default_host);
 // Sets the listener fields of `config` from config.given.
 Status fill_listeners(BrokerConfig& config);
 // Rejects the security settings of an unknown listener, which would leave the intended one with weaker settings.

@@ -117,17 +117,19 @@ def test_data_is_served_again_and_by_one_broker_at_a_time(tmp_path, nodes):
         Broker(2, data=data).start()
 
 
-def test_a_port_in_use(tmp_path):
+@pytest.mark.parametrize(("option", "other"), [("--port", "--metrics-port"), ("--metrics-port", "--port")])
+def test_a_port_in_use(tmp_path, option, other):
     with socket.create_server(("127.0.0.1", 0)) as taken:
-        done = ordeal(tmp_path, "broker", "--port", str(taken.getsockname()[1]))
-    assert done.returncode == 3 and "is in use" in done.stderr and "--port 0" in done.stderr, told(done)
+        done = ordeal(tmp_path, "broker", option, str(taken.getsockname()[1]), other, "0")
+    assert done.returncode == 3 and "is in use" in done.stderr and f" {option} 0" in done.stderr, told(done)
 
 
 def test_the_port_of_a_further_listener_is_in_use():
     with socket.create_server(("127.0.0.1", 0)) as taken:
         port = taken.getsockname()[1]
-        with pytest.raises(OrdealError, match=f"port {port} of 127.0.0.1 is in use"):
+        with pytest.raises(OrdealError, match=f"port {port} of 127.0.0.1 is in use") as error:
             broker_of({"KAFKA_LISTENERS": f"CLIENT://127.0.0.1:0,PLAINTEXT://127.0.0.1:{port}"}).start()
+    assert "the listener PLAINTEXT" in error.value.hint
 
 
 @pytest.mark.ci
