@@ -69,7 +69,7 @@ def test_a_caught_bug_is_stored_replayed_exactly_and_drawn_with_its_messages(tmp
 
 @pytest.mark.long
 def test_a_failing_world_shrinks_to_one_that_still_fails(tmp_path):
-    """The runs are so short that the shrinking ends by itself, however slow the machine is."""
+    """The runs are so short that the shrinking ends because nothing more can be removed, and not because its budget is spent."""
     found = worlds(tmp_path, "1-60", "--small", "--time", "6s", "--mutate", "disk.skip_crc", "--mutate", BUG, "--until-fail")
     failed = next(w for w in found if w["outcome"] == "fail")
     out = tmp_path / "smaller.yaml"

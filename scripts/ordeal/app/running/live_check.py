@@ -66,7 +66,8 @@ class LiveCheck:
             return {}, False
         evidence = replace(self._collector.collect(self._logs, records), settle_s=self._app.settle_s)
         evidence.states = States(self._app, evidence, records).check()
-        found = {of: {one.subject for one in of.check(evidence)} for of in self._required if not of.absent(evidence)}
-        if properties.WITHOUT_COMMIT in found and app_resumption.is_unclear(self._app, self._logs):
-            del found[properties.WITHOUT_COMMIT]  # it may resume from checkpoints, which is tested only after the steps
+        checked = [of for of in self._required if not of.absent(evidence)]
+        if app_resumption.is_unclear(self._app, self._logs):  # it may resume from checkpoints, which is tested only after the steps
+            checked = [of for of in checked if of is not properties.WITHOUT_COMMIT]
+        found = {of: {one.subject for one in of.check(evidence)} for of in checked}
         return {of: inputs for of, inputs in found.items() if inputs}, bool(evidence.stages or evidence.windows or evidence.totals)
