@@ -179,13 +179,6 @@ void RdProducer::purge_all() {
 
 namespace {
 
-struct Handle {
-  rd_kafka_t* handle = nullptr;
-  ~Handle() {
-    if (handle != nullptr) rd_kafka_destroy(handle);
-  }
-};
-
 // One attempt; the first error that is not "already there".
 Status try_create(rd_kafka_t* handle, const std::vector<NewTopicSpec>& topics, int timeout_ms) {
   std::vector<rd_kafka_NewTopic_t*> wanted;
@@ -252,36 +245,10 @@ Status all_led(rd_kafka_t* handle, const std::vector<NewTopicSpec>& topics) {
 
 }  // namespace
 
-Status probe(const Properties& properties, int timeout_ms) {
-  auto conf = make_rd_conf(properties);
-  if (!conf) return fail(conf.error());
-  std::string complaint;
-  rd_kafka_conf_set_opaque(*conf, &complaint);
-  rd_kafka_conf_set_error_cb(*conf, [](rd_kafka_t*, int code, const char* reason, void* opaque) {
-    auto& first = *static_cast<std::string*>(opaque);
-    if (first.empty() && code != RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN) first = reason;
-  });
-  Handle client;
-  ORDEAL_TRY(open_rd_handle(RD_KAFKA_PRODUCER, *conf, "admin", client.handle));
-  rd_kafka_resp_err_t error = RD_KAFKA_RESP_ERR__TIMED_OUT;
-  constexpr int kAttemptMs = 2000;
-  for (int spent = 0; spent < timeout_ms && complaint.empty(); spent += kAttemptMs) {
-    const rd_kafka_metadata_t* metadata = nullptr;
-    error = rd_kafka_metadata(client.handle, 0, nullptr, &metadata, kAttemptMs);
-    if (error == RD_KAFKA_RESP_ERR_NO_ERROR) {
-      rd_kafka_metadata_destroy(metadata);
-      return {};
-    }
-    rd_kafka_poll(client.handle, 0);
-  }
-  return fail(Errc::unreachable, fmt::format("librdkafka {} cannot connect to this cluster: {}", rd_kafka_version_str(),
-                                             complaint.empty() ? rd_kafka_err2str(error) : complaint));
-}
-
 Status create_topics(const Properties& properties, const std::vector<NewTopicSpec>& topics, std::int64_t timeout_ms) {
   auto conf = make_rd_conf(properties);
   if (!conf) return fail(conf.error());
-  Handle client;
+  RdHandle client;
   ORDEAL_TRY(open_rd_handle(RD_KAFKA_PRODUCER, *conf, "admin", client.handle));
   constexpr int kAttemptMs = 3000;
   Status last = fail(Errc::timed_out, "no attempt was made");

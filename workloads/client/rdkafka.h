@@ -105,8 +105,6 @@ struct NewTopicSpec {
   std::int16_t replication = 1;
   Properties configs;
 };
-// Whether librdkafka gets an answer to Metadata; if not, the error has what it complained of first.
-Status probe(const Properties& properties, int timeout_ms);
 // Creates them, or finds them there already; then waits until every partition has a leader. Retries until `timeout`.
 Status create_topics(const Properties& properties, const std::vector<NewTopicSpec>& topics, std::int64_t timeout_ms);
 

@@ -1,6 +1,7 @@
 // What the files of the librdkafka wrapper share; nobody else includes it.
 #pragma once
 
+#include <dlfcn.h>
 #include <librdkafka/rdkafka.h>
 
 #include <map>
@@ -17,6 +18,20 @@ namespace ordeal::client {
 Result<rd_kafka_conf_t*> make_rd_conf(const Properties& properties);  // the caller's, unless rd_kafka_new() takes it
 // Takes `conf`, also when it fails; `role` is for the error.
 Status open_rd_handle(rd_kafka_type_t type, rd_kafka_conf_t* conf, const char* role, rd_kafka_t*& handle);
+
+// Returns null if the loaded release lacks the function. A reference to it would keep that release from loading.
+template <class Function>
+Function* optional_function(const char* name) {
+  // NOLINTNEXTLINE(cppcoreguidelines-pro-type-reinterpret-cast): dlsym() has no other result type
+  return reinterpret_cast<Function*>(::dlsym(RTLD_DEFAULT, name));
+}
+
+struct RdHandle {
+  rd_kafka_t* handle = nullptr;
+  ~RdHandle() {
+    if (handle != nullptr) rd_kafka_destroy(handle);
+  }
+};
 
 struct RdProducer::Impl {
   rd_kafka_t* handle = nullptr;

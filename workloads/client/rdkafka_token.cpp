@@ -1,11 +1,10 @@
 #include "workloads/client/rdkafka_token.h"
 
-#include <dlfcn.h>
-
 #include <chrono>
 #include <sstream>
 #include <vector>
 
+#include "workloads/client/rdkafka_internal.h"
 #include "workloads/client/security_properties.h"
 
 namespace ordeal::client {
@@ -13,13 +12,6 @@ namespace {
 
 // The claimed lifetime only sets how often the file is read. The broker decides whether the token has expired.
 constexpr std::chrono::seconds kRereadToken{2};
-
-// These functions were added in librdkafka 1.9, and older releases must still load.
-template <class Function>
-Function* optional_function(const char* name) {
-  // NOLINTNEXTLINE(cppcoreguidelines-pro-type-reinterpret-cast): dlsym() has no other result type
-  return reinterpret_cast<Function*>(::dlsym(RTLD_DEFAULT, name));
-}
 
 void set_token(rd_kafka_t* handle, const char* /*config*/, void* /*opaque*/) {
   std::istringstream text(access_token());

@@ -5,6 +5,7 @@ import json
 import socket
 import subprocess
 import sys
+import time
 
 import pytest
 from cluster import Cluster, free_ports
@@ -76,6 +77,25 @@ def test_a_trial_names_the_missing_apis_and_checks_the_rest(partial, tmp_path):
     assert done.returncode == 0, told(done)
     assert row(verdict(tmp_path), "lost-write")["status"] == "held"
     assert all(api in not_covered(tmp_path) for api in ("EndTxn", "InitProducerId", "DescribeConfigs"))
+
+
+def test_the_probe_of_librdkafka_does_not_use_the_advertised_address_of_a_slow_broker(tmp_path):
+    """The copy of a Compose project advertises the ports of the original, which may be running."""
+    delays_s = [3]  # longer than an attempt of the probe
+
+    def slow(api, version, body):
+        if api.name != "Metadata":
+            return body
+        time.sleep(delays_s.pop() if delays_s else 0)
+        response = codec.decode(api.response, version, body)
+        response["Brokers"][0]["Port"] = original.getsockname()[1]
+        return codec.encode(api.response, version, response)
+
+    with socket.create_server(("127.0.0.1", 0)) as original, behind_proxy(tmp_path, slow) as target:
+        assert capabilities.librdkafka_trouble(target[-1]) == ""
+        original.setblocking(False)
+        with pytest.raises(BlockingIOError):
+            original.accept()
 
 
 @pytest.fixture

@@ -7,6 +7,7 @@
 #include "workloads/audit/current_brokers.h"
 #include "workloads/audit/settings.h"
 #include "workloads/client/rdkafka.h"
+#include "workloads/client/rdkafka_probe.h"
 #include "workloads/program/commands/commands.h"
 #include "workloads/program/commands/env_thread.h"
 #include "workloads/program/kinds.h"

@@ -5,6 +5,7 @@
 
 #include "workloads/adapter/family.h"
 #include "workloads/client/rdkafka.h"
+#include "workloads/client/rdkafka_probe.h"
 #include "workloads/config/client_settings.h"
 #include "workloads/host/side_by_side.h"
 #include "workloads/log/env_clients.h"
