@@ -271,7 +271,7 @@ TEST_CASE("double-lock: a prefetching client cannot have acquired a record befor
     return queue.of("double-lock");
   };
   CHECK(both(adapter_queue().produce().prefetched(7, 0, 1), 2) == Standing::violated);
-  CHECK(both(adapter_queue().produce().prefetched(7, 0, 1).wait(3), 2) == Standing::held);
+  CHECK(both(adapter_queue().produce().prefetched(7, 0, 1).wait(3), 2) == Standing::unknown);
   // The first lock may have expired in the client's buffer, or ended with a connection.
   CHECK(both(adapter_queue().produce().wait(4).prefetched(7, 0, 1), 2) == Standing::unknown);
   CHECK(both(adapter_queue().fault("proc.pause", 9).wait(13).produce().prefetched(7, 0, 1), 2) == Standing::unknown);
@@ -285,6 +285,16 @@ TEST_CASE("double-lock: not checked if no other prefetching member polled while 
   Queue queue = adapter_queue();
   queue.produce().produce().prefetched(7, 0, 1).ack(7, 0, accept).prefetched(8, 1, 1).ack(8, 1, accept);
   CHECK(queue.of("double-lock") == Standing::unknown);
+}
+
+TEST_CASE("double-lock: not checked if the other prefetching member polled only when the lock can have expired") {
+  const auto polled_after = [](std::int64_t seconds) {
+    Queue queue = adapter_queue();
+    queue.produce().produce().prefetched(7, 0, 1).wait(seconds).prefetched(8, 1, 1).ack(8, 1, accept);
+    return queue.ack(7, 0, accept, "INVALID_RECORD_STATE").of("double-lock");
+  };
+  CHECK(polled_after(2) == Standing::held);
+  CHECK(polled_after(3) == Standing::unknown);
 }
 
 TEST_CASE("double-lock: the lock that follows a release lasts from that release on") {

@@ -199,12 +199,13 @@ class ShareGroupCheck {
   void count_contended() {
     std::vector<const Acquisition*> calm = by_time_;
     std::erase_if(calm, [this](const Acquisition* one) { return one->node == kNoNode && !in_calm_session(*one); });
-    const auto contended = [&](const Acquisition* one) {
+    const auto contended = [&](const Lock& lock) {
+      const Acquisition* one = lock.of;
       const auto from = std::ranges::lower_bound(calm, one->received_ns - std::min(one->received_ns, queue_->lock_ns),
                                                  {}, &Acquisition::received_ns);
       const auto to = std::ranges::upper_bound(calm, one->ack_done_ns + queue_->lock_ns, {}, &Acquisition::received_ns);
       return std::any_of(from, to, [&](const Acquisition* other) {
-        const bool polling = other->polled_ns < one->ack_sent_ns && other->received_ns > one->received_ns;
+        const bool polling = other->polled_ns < lock.held_until() && other->received_ns > one->received_ns;
         return other->process != one->process && (polling || other->node != kNoNode);
       });
     };
@@ -296,7 +297,7 @@ class ShareGroupCheck {
     const Acquisition& one = *lock.of;
     Findings& findings = scope_->findings;
     findings.looked(&kRedelivery);
-    if (one.received_ns < lock.held_until() && !lock.drifts && in_calm_session(one)) exclusive_.push_back(&one);
+    if (one.received_ns < lock.held_until() && !lock.drifts && in_calm_session(one)) exclusive_.push_back(lock);
     if (one.ack_state == Sent::ok && !may_be_deposed(one, one)) {
       if (one.settles())
         findings.looked(&kDeliveredAfterAck);
@@ -468,7 +469,7 @@ class ShareGroupCheck {
   UnseenDeliveries unseen_;
   std::uint64_t skips_considered_ = 0;
   bool skip_provable_ = false;
-  std::vector<const Acquisition*> exclusive_;  // deliveries whose members provably held the lock when they got them
+  std::vector<Lock> exclusive_;  // those that their members provably held when they got the records
 };
 
 }  // namespace
