@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 from compose_files import compose_file
-from harness import ordeal, row, start, told, until, verdict
+from harness import UNTIL_CHECKED, ordeal, row, start, told, until, verdict
 from user_clusters import LIGHT, healed, kill_during_fault, one_after_another, write_plan
 
 pytestmark = [pytest.mark.long, pytest.mark.usefixtures("compose")]
@@ -30,7 +30,7 @@ def mounts_in(directory):
 
 def test_every_fault_reaches_the_disk_or_clock_of_a_container(image, tmp_path):
     plan = write_plan(tmp_path, one_after_another(HARMLESS | DESTRUCTIVE, on="host(kafka-2)", hold="2s"), loss="minority")
-    arguments = ("run", *compose_file(tmp_path, image), *plan, "--time", "70s", *LIGHT, "--keep")
+    arguments = ("run", *compose_file(tmp_path, image), *plan, *UNTIL_CHECKED, *LIGHT, "--keep")
     done = ordeal(tmp_path, *arguments)
     assert done.returncode == 64 and "--allow-data-loss" in done.stderr, told(done)
     done = ordeal(tmp_path, *arguments, "--allow-data-loss", timeout_s=600)
