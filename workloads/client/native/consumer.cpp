@@ -138,7 +138,7 @@ Task<> NativeConsumer::run_leaders() {
     if (unchecked && !cluster_.switches().active(mutation::Bug::cli_skip_offset_validation)) {
       assigned.busy = true;
       assigned.leader = leader;
-      gate_.spawn(validate(tp, &assigned, generation), "consumer-validate");
+      gate_.spawn(validate(tp, generation), "consumer-validate");
       continue;
     }
     assigned.leader = leader;
@@ -171,9 +171,10 @@ void NativeConsumer::begin_anew_if_recreated(const TopicPartition& tp, Assigned&
 }
 
 // KIP-320: under a new leader epoch, ask where the epoch we last read ends there; beyond it our position is fiction.
-Task<> NativeConsumer::validate(TopicPartition tp, Assigned* assigned, std::uint64_t generation) {
-  const LeaderInfo leader = *assigned->leader;
-  const auto end = co_await cluster_.end_of_epoch(tp, leader, assigned->last_epoch, now() + cluster_.options().request_timeout);
+Task<> NativeConsumer::validate(TopicPartition tp, std::uint64_t generation) {
+  if (!current(tp, generation)) co_return;  // it was replaced or removed before this task started
+  const LeaderInfo leader = *assigned_[tp].leader;
+  const auto end = co_await cluster_.end_of_epoch(tp, leader, assigned_[tp].last_epoch, now() + cluster_.options().request_timeout);
   if (!current(tp, generation)) co_return;
   Assigned& mine = assigned_[tp];
   mine.busy = false;

@@ -103,7 +103,7 @@ class NativeConsumer {
   void read_from(NodeId node, Assigned& assigned, Instant until);
   void give_up_source(const TopicPartition& tp, Assigned& assigned, NodeId node);
   env::Task<> run_node(NodeId node);
-  env::Task<> validate(TopicPartition tp, Assigned* assigned, std::uint64_t generation);
+  env::Task<> validate(TopicPartition tp, std::uint64_t generation);
   wire::FetchRequest make_request(NodeId node, std::map<TopicPartition, std::uint64_t>* asked);
   void take_reply(NodeId node, const wire::FetchResponse& reply, const std::map<TopicPartition, std::uint64_t>& asked);
   void take_partition(NodeId node, const TopicPartition& tp, const wire::FetchResponse::PartitionData& data);

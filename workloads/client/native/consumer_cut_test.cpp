@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "broker/wire/messages/fetch.h"
+
 #include "workloads/client/native/consumer.h"
 #include "workloads/client/native/fake_broker_test.h"
 
@@ -21,6 +22,8 @@ class TruncatedLog {
  public:
   explicit TruncatedLog(const std::vector<TopicPartition>& others = {}) {
     broker_.on<wire::FetchRequest>([this](const wire::FetchRequest& request, std::int16_t) { return fetch(request); });
+    broker_.on<wire::OffsetForLeaderEpochRequest>(
+        [](const auto&, std::int16_t) { return wire::OffsetForLeaderEpochResponse{}; });
     consumer_->assign(t0, 0);
     for (const TopicPartition& other : others) consumer_->assign(other, 0);
   }
@@ -41,8 +44,21 @@ class TruncatedLog {
     broker_.run(poll_once(consumer_.get(), &polled, broker_.world().now() + 1s));
     return polled;
   }
+  // Assigns a position that must be validated, and replaces it after that many turns of the run queue.
+  void seek_twice(int turns) { broker_.run(reassign(&broker_.client().scheduler, consumer_.get(), turns)); }
 
  private:
+  static env::Task<> reassign(env::Scheduler* scheduler, NativeConsumer* consumer, int turns) {
+    consumer->assign(t0, 1, 0);
+    co_await replace_after(scheduler, consumer, turns);
+  }
+  static env::Task<> replace_after(env::Scheduler* scheduler, NativeConsumer* consumer, int turns) {
+    if (turns == 0)
+      consumer->assign(t0, 2);
+    else
+      scheduler->spawn(replace_after(scheduler, consumer, turns - 1), "seek");
+    co_return;
+  }
   static env::Task<> poll_once(NativeConsumer* consumer, Polled* out, Instant deadline) {
     Polled polled = co_await consumer->poll(deadline);
     *out = std::move(polled);
@@ -97,6 +113,15 @@ Records records_of(const Polled& polled) {
       records.emplace_back(batch.view.base_offset(), batch.view.partition_leader_epoch());
   }
   return records;
+}
+
+TEST_CASE("a position can be replaced at any moment of its validation") {
+  TruncatedLog log;
+  log.write(3, 0);
+  for (int round = 0; round < 200; ++round) {  // the simulation shuffles the tasks that are ready
+    log.seek_twice(round % 4);
+    CHECK(records_of(log.poll()) == Records{{2, 0}});
+  }
 }
 
 TEST_CASE("prefetched records are dropped after a truncation, and fetched again from the consumer's position") {
