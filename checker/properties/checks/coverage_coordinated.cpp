@@ -57,11 +57,14 @@ bool has_adjacent_transactions(const Scope& scope, const Partition& partition) {
   return false;
 }
 
+// An earlier epoch counts only if it has records here. Otherwise it had nothing that could have arrived late.
 bool has_two_producer_epochs(const Partition& partition) {
   std::map<ProducerId, ProducerEpoch> first;
   return std::ranges::any_of(partition.batches, [&](const history::AuditBatch& batch) {
-    return batch.producer_id >= 0 && batch.producer_epoch >= 0 &&
-           first.try_emplace(batch.producer_id, batch.producer_epoch).first->second != batch.producer_epoch;
+    if (batch.producer_id < 0 || batch.producer_epoch < 0) return false;
+    if (batch.control == history::ControlType::data) first.try_emplace(batch.producer_id, batch.producer_epoch);
+    const auto earlier = first.find(batch.producer_id);
+    return earlier != first.end() && earlier->second != batch.producer_epoch;
   });
 }
 
@@ -143,7 +146,8 @@ std::string drained_transactions(const Scope& scope) {
 
 std::string fenced_producers(const Scope& scope) {
   return unless(std::ranges::any_of(scope.index.partitions, has_two_producer_epochs) || any_zombie_request(scope),
-                "no partition has two epochs of one producer, and no producer tried to commit after it was replaced");
+                "no partition has two epochs of one producer, the first with records, and no producer tried to commit "
+                "after it was replaced");
 }
 
 std::string concurrent_members(const Scope& scope) {

@@ -139,6 +139,13 @@ TEST_CASE("coverage: one committed record leaves most properties of transactions
   CHECK(why_not(script, "zombie-write") == Contains("two epochs"));
 }
 
+TEST_CASE("coverage: an earlier producer epoch that has only a marker leaves zombie-write not checked") {
+  GrowingScript script;
+  script.init(1).begin(0).put(0, 1, 0, 0).finish(0).poll({{1, 0}}).audit({{1, 0}}, 3);
+  script.marker(false, 0, 0).data(1, 1, 0, 1).marker(true, 2, 0, 1);
+  CHECK(why_not(script, "zombie-write") == Contains("two epochs"));
+}
+
 TEST_CASE("coverage: an aborted transaction counts once a read_committed consumer has read past it") {
   GrowingScript script;
   script.init(1).begin(0).put(0, 0, 0, 0).finish(0, false).begin(1).put(1, 2, 0, 1).finish(1);
