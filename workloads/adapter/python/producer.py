@@ -16,6 +16,7 @@ from speech import decoded, say
 RESULTS_MAX = 500  # of one `sent` line
 POLL_S = 0.01  # it looks for outcomes this often when no command comes
 PATIENCE_S = 15  # beyond the time that a call was given
+PURGE_S = 8  # well below the 15 s after which the harness takes the whole adapter to hang
 
 
 class ProducerHost(Host):
@@ -128,16 +129,21 @@ class ProducerHost(Host):
             self.on_error(error.args[0])
 
     def close(self, timeout: float) -> None:
+        if not self.stuck:
+            try:
+                self.within(timeout + PURGE_S, self.drain, timeout)
+            except Stuck:
+                self.stuck = True
+        self.flush_results()
         if self.stuck:  # nothing more is asked of it; what is open may be anywhere
-            self.flush_results()
             for tag in sorted(self.open):
                 self.failed(tag, "_STUCK", "the client did not return from a call", "maybe")
-            return
+
+    def drain(self, timeout: float) -> None:
         self.serve(self.producer.flush, timeout)
         self.producer.purge(in_queue=True, in_flight=True, blocking=True)
         while len(self.producer):  # purged records are told like all others
             self.serve(self.producer.poll, 0.01)
-        self.flush_results()
 
     def release(self) -> None:
         self.producer = None
