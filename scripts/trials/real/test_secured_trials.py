@@ -16,6 +16,7 @@ from ordeal import Broker, paths
 from ordeal.kafka import admin
 
 pytestmark = [pytest.mark.usefixtures("built"), pytest.mark.cpus(0.5)]
+SECURITY_FAULTS = pytest.mark.cpus(2)  # after each of them, all clients repeat their TLS handshakes and logins at once
 
 
 def passes(runs, *arguments):
@@ -137,6 +138,7 @@ def test_faults_on_single_messages_are_rejected_by_name(tmp_path):
 @pytest.mark.parametrize(
     ("target", "client"), [("kafka", "librdkafka"), *(("ordeal", client) for client in ("librdkafka", "java", "python", "native"))]
 )
+@SECURITY_FAULTS
 def test_the_security_faults_take_effect(tmp_path, target, client):
     # On a busy machine, the steps can take so long that random faults would supersede them.
     plan = tmp_path / "plan.yaml"
@@ -146,6 +148,7 @@ def test_the_security_faults_take_effect(tmp_path, target, client):
 
 
 @pytest.mark.long
+@SECURITY_FAULTS
 def test_the_security_plan_passes_with_its_random_faults(tmp_path):
     passes(tmp_path, "--plan", "security", "--time", "60s")
     assert "rotate" in healed(tmp_path)
@@ -223,10 +226,12 @@ def test_tokens_for_an_external_cluster_come_from_its_identity_provider(tmp_path
 
 @pytest.mark.long
 @pytest.mark.parametrize("client", ["librdkafka", "python", "java"])
+@SECURITY_FAULTS
 def test_a_pipeline_stays_exactly_once_while_it_may_not_write(tmp_path, client):
     """librdkafka rejects records for a topic whose metadata it was denied, and would commit the transaction without them."""
+    times = ["2s", *({"after": f"s{n}", "delay": "5s"} for n in range(3))]
     steps = [
-        {"when": f"{2 + 8 * n}s", "do": "acl.revoke", "params": {"operation": kind}, "hold": "3s"}
-        for n, kind in enumerate(["all", "write"] * 2)
+        {"id": f"s{n}", "when": when, "do": "acl.revoke", "params": {"operation": kind}, "hold": "3s", "required": True}
+        for n, (when, kind) in enumerate(zip(times, ["all", "write"] * 2, strict=True))
     ]
-    passes(tmp_path, *write_plan(tmp_path, steps, min_faults=4), "--workload", "eos", "--client", client, "--time", "35s")
+    passes(tmp_path, *write_plan(tmp_path, steps, min_faults=4), "--workload", "eos", "--client", client, *UNTIL_CHECKED)
