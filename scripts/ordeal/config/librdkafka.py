@@ -7,6 +7,7 @@ functions that the replacement lacks would silently come from the linked library
 import atexit
 import importlib.metadata
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -37,9 +38,18 @@ def _search_path(file: str) -> tuple[Path, dict[str, str]]:
     directory = Path(tempfile.mkdtemp(prefix="ordeal-librdkafka-"))
     atexit.register(shutil.rmtree, directory)
     (directory / SONAME).symlink_to(file)
-    # The library's own dependencies are expected in its directory.
-    places = [str(directory), str(Path(file).parent), os.environ.get("LD_LIBRARY_PATH")]
+    # The library's own dependencies are expected in its directory. That may be the system's, which must not hide the wheel's libraries.
+    bundled = str(paths.ROOT / "lib") if paths.INSTALLED else None
+    places = [str(directory), bundled, str(Path(file).parent), os.environ.get("LD_LIBRARY_PATH")]
     return directory, {"LD_LIBRARY_PATH": ":".join(filter(None, places))}
+
+
+def _link_dependencies(file: str, directory: Path) -> None:
+    """Puts the libraries that the file loads by itself into the directory, where they precede those of the wheel."""
+    own = {"LD_LIBRARY_PATH": ":".join(filter(None, [str(Path(file).parent), os.environ.get("LD_LIBRARY_PATH")]))}
+    listing = subprocess.run(["ldd", file], env=os.environ | own, capture_output=True, text=True, errors="surrogateescape").stdout
+    for name, path in re.findall(r"^\t([^/\s]+) => (/.+) \(0x\w+\)$", listing, re.MULTILINE):
+        (directory / name).symlink_to(path)
 
 
 @cache
@@ -61,6 +71,8 @@ def environment(file: str) -> dict[str, str]:
         command = [str(paths.binary("ordeal-workload")), "--help"]
         return subprocess.run(command, env=os.environ | found | how, capture_output=True, text=True, errors="replace")
 
+    if paths.INSTALLED and load(LD_BIND_NOW="1").returncode != 0 and shutil.which("ldd"):
+        _link_dependencies(file, directory)  # it may need a newer OpenSSL, for example, than the wheel has
     if (done := load(LD_BIND_NOW="1")).returncode != 0:
         why = done.stderr.strip().rpartition(f"{SONAME}: ")[2].rpartition("ordeal-workload: ")[2]
         raise usage(f"--librdkafka {file}: {why or f'loading it fails with exit code {done.returncode}'}", ADVICE)

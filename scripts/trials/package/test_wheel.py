@@ -90,6 +90,17 @@ def test_an_unusable_setup_gets_advice(system, script, code, message):
 
 
 @pytest.mark.long
+@pytest.mark.parametrize("suite", sorted({OLDEST, "trixie"}))
+def test_a_trial_runs_with_the_librdkafka_of_the_system(wheel, tmp_path, suite):
+    """Its directory also has other releases of the libraries that the wheel bundles."""
+    system = System(tmp_path, wheel, suite, "librdkafka1")
+    system.run(f"python3 -m venv /venv; /venv/bin/pip install {system.wheel}")
+    system.run("cd; /venv/bin/ordeal run --time 1s --plan none --workload log --librdkafka /usr/lib/*/librdkafka.so.1")
+    versions = json.loads((system.root / "tmp" / "runs" / "latest" / "trial.json").read_text())["versions"]
+    assert system.run("dpkg-query -W -f '${Version}' librdkafka1").startswith(versions["client librdkafka"] + "-")
+
+
+@pytest.mark.long
 def test_the_fixtures_serve_a_teams_own_tests(system):
     (system.root / WORK[1:] / "test_mine.py").write_text(USERS_TESTS)
     (system.root / WORK[1:] / "reports.py").write_text("MINE = True")
