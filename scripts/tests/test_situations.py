@@ -47,19 +47,19 @@ def test_these_trials_have_situations(words, is_tolerant):
     ("words", "named"),
     [
         ("--plan mixed", ""),
-        ("--time 29s", "--time"),
-        ("--nodes 2", "three brokers"),
+        ("--time 29s", "a --time below 30s"),
+        ("--nodes 2", "a cluster of fewer than three brokers"),
         ("--until-checked", "--until-checked"),
         ("--max-unavailable 9s", "--max-unavailable"),
         ("--target compose", "--target compose"),
-        ("--set unclean.leader.election.enable=true", "unclean.leader.election.enable"),
-        ("--set producer.id.expiration.ms=10", "producer.id.expiration.ms"),
+        ("--set unclean.leader.election.enable=true", "the setting unclean.leader.election.enable"),
+        ("--set producer.id.expiration.ms=10", "the setting producer.id.expiration.ms"),
     ],
 )
 def test_these_trials_keep_the_plan_mixed_and_say_why(words, named):
     spec = resolve(*words.split())
     assert (spec.plan_name, spec.situations) == ("mixed", []) and "log.cleaner.backoff.ms" not in spec.settings
-    assert named in spec.situations_turned_off_by and bool(named) == bool(spec.situations_turned_off_by)
+    assert spec.situations_turned_off_by == named
 
 
 @pytest.mark.parametrize(

@@ -115,11 +115,12 @@ def _reason_against_default(spec: Spec) -> str:
 
 
 def obstacle_of(spec: Spec, given_settings: list[str]) -> str:
+    """Returns what rules out situations, as a noun phrase that messages use as their subject or object, or an empty string."""
     target = targets.find(spec.target)
     if not (target.controlled or issubclass(target, ExternalCluster)):
         return f"--target {spec.target}"
     if "during" in spec.target_options:
         return "--during"
-    if conflicts := settings.conflicts(given_settings):
-        return f"the setting {conflicts[0]}, because their checks depend on its value"
+    if conflicts := settings.conflicts(given_settings):  # the checks of the situations depend on their values
+        return f"the setting {conflicts[0]}"
     return "--app" if spec.app else "--until-checked" if spec.until_checked is not None else ""
