@@ -48,7 +48,7 @@ Endpoint parse_control(const std::string& text) {
 }
 
 std::vector<ListenerAddress> parse_more_listeners(const std::string& text) {
-  Result<std::vector<ListenerAddress>> listeners = parse_listeners("listeners", text, kEveryAddress);
+  Result<std::vector<ListenerAddress>> listeners = parse_listeners("listeners", text, every_address);
   if (!listeners) throw usage(listeners.error().text);
   return std::move(*listeners);
 }

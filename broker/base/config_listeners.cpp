@@ -23,7 +23,7 @@ std::string own_host_name() {
   return ::gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "localhost";
 }
 
-Result<Listeners> parse_addresses(const BrokerConfig& config, std::string_view key, const std::string& default_host) {
+Result<Listeners> parse_addresses(const BrokerConfig& config, std::string_view key, std::string (*default_host)()) {
   return parse_listeners(key, given_or(config, key), default_host);
 }
 
@@ -79,13 +79,14 @@ Status assign_protocols(BrokerConfig& config) {
 
 }  // namespace
 
-Result<Listeners> parse_listeners(std::string_view key, const std::string& text, const std::string& default_host) {
+Result<Listeners> parse_listeners(std::string_view key, const std::string& text, std::string (*default_host)()) {
   Listeners listeners;
   for (const std::string& part : config_text::split(text, ',')) {
     const std::size_t at = part.find("://");
     if (at == std::string::npos) return config_text::wrong(fmt::format("{}: '{}' is not NAME://host:port", key, part));
     const std::string address = part.substr(at + 3);
-    Result<Endpoint> endpoint = config_text::parse_endpoint(address.rfind(':') == 0 ? default_host + address : address);
+    Result<Endpoint> endpoint =
+        config_text::parse_endpoint(address.rfind(':') == 0 ? default_host() + address : address);
     if (!endpoint) return fail(endpoint.error().at(key));
     listeners.push_back({part.substr(0, at), std::move(*endpoint)});
   }
@@ -118,16 +119,16 @@ std::optional<SecurityProtocol> find_security_protocol(std::string_view name) {
 }
 
 Status fill_listeners(BrokerConfig& config) {
-  Result<Listeners> listeners = parse_addresses(config, "listeners", kEveryAddress);
+  Result<Listeners> listeners = parse_addresses(config, "listeners", every_address);
   if (!listeners) return fail(listeners.error());
   config.listeners = std::move(*listeners);
   ORDEAL_TRY(assign_roles(config));
   ORDEAL_TRY(assign_protocols(config));
   ORDEAL_TRY(check_listener_prefixes(config, config.given));
-  const Result<Listeners> advertised = parse_addresses(config, "advertised.listeners", own_host_name());
+  const Result<Listeners> advertised = parse_addresses(config, "advertised.listeners", own_host_name);
   if (!advertised) return fail(advertised.error());
   config.advertised_listeners = config.listeners;
-  Listeners addresses = parse_addresses(config, "listeners", own_host_name()).value();
+  Listeners addresses = parse_addresses(config, "listeners", own_host_name).value();
   addresses.insert(addresses.end(), advertised->begin(), advertised->end());
   for (const ListenerAddress& address : addresses) {
     const auto own = std::ranges::find(config.advertised_listeners, address.name, &ListenerAddress::name);

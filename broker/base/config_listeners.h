@@ -11,7 +11,8 @@
 namespace ordeal {
 
 inline constexpr std::string_view kListenerPrefix = "listener.name.";
-inline constexpr const char* kEveryAddress = "0.0.0.0";
+
+inline std::string every_address() { return "0.0.0.0"; }
 
 std::optional<SecurityProtocol> find_security_protocol(std::string_view name);  // in any case
 constexpr bool uses_tls(SecurityProtocol protocol) {
@@ -22,8 +23,9 @@ constexpr bool uses_sasl(SecurityProtocol protocol) {
 }
 
 // Parses "NAME://host:port,...", the value of the setting `key`. The result is sorted by name.
+// `default_host` is called only for a listener without a host.
 Result<std::vector<ListenerAddress>> parse_listeners(std::string_view key, const std::string& text,
-                                                     const std::string& default_host);
+                                                     std::string (*default_host)());
 // Sets the listener fields of `config` from config.given.
 Status fill_listeners(BrokerConfig& config);
 // Rejects the security settings of an unknown listener, which would leave the intended one with weaker settings.

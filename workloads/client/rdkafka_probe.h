@@ -8,8 +8,8 @@ namespace ordeal::client {
 
 // Succeeds if librdkafka gets a response to Metadata. Otherwise the error has its first complaint.
 //
-// It connects only to the bootstrap servers. Outside the trial's network, an advertised address may be unreachable, or
-// belong to another cluster.
+// It connects only to the bootstrap servers, each given as HOST:PORT. Outside the trial's network, an advertised
+// address may be unreachable, or belong to another cluster. This needs a librdkafka with rd_kafka_conf_set_resolve_cb.
 Status probe(const Properties& properties, int timeout_ms);
 
 }  // namespace ordeal::client

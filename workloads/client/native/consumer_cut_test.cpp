@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "broker/wire/messages/fetch.h"
-
 #include "workloads/client/native/consumer.h"
 #include "workloads/client/native/fake_broker_test.h"
 

@@ -67,7 +67,7 @@ class LiveCheck:
         evidence = replace(self._collector.collect(self._logs, records), settle_s=self._app.settle_s)
         evidence.states = States(self._app, evidence, records).check()
         checked = [of for of in self._required if not of.absent(evidence)]
-        if app_resumption.is_unclear(self._app, self._logs):  # it may resume from checkpoints, which is tested only after the steps
-            checked = [of for of in checked if of is not properties.WITHOUT_COMMIT]
+        if properties.WITHOUT_COMMIT in checked and app_resumption.is_unclear(self._app, self._logs):
+            checked.remove(properties.WITHOUT_COMMIT)  # it may resume from checkpoints, which is tested only after the steps
         found = {of: {one.subject for one in of.check(evidence)} for of in checked}
         return {of: inputs for of, inputs in found.items() if inputs}, bool(evidence.stages or evidence.windows or evidence.totals)
