@@ -17,7 +17,7 @@ from ordeal.app.checking.assessment import Assessment, Recorded, combine
 from ordeal.app.declared.declaration import App
 from ordeal.app.recorded import stored
 from ordeal.app.recorded.evidence import Sharing, StepRun
-from ordeal.app.running import copy_count, live_check, pacing, process_tree
+from ordeal.app.running import copy_count, copy_phases, live_check, pacing, process_tree
 from ordeal.app.running.step_board import Board
 from ordeal.commands import run
 from ordeal.config.addresses import LOOPBACK
@@ -86,6 +86,17 @@ def test_if_copies_may_share_state_only_an_anomaly_before_their_start_is_a_viola
     sharing = Sharing("SIGN", copies_from_ms)
     found = Assessment([first().checked("at-least-once", sharing=sharing), second().checked("at-least-once", name=SECOND)], False)
     assert found.verdict == verdict and ("SIGN" in found.sentence()) == (verdict == "unknown")
+
+
+@pytest.mark.parametrize(
+    ("processed", "skipped"),
+    [(range(200), 0), (range(150, 200), 150), ([*range(10), *range(100, 200)], 90), ([*range(11), *range(100, 200)], 0)],
+)
+def test_a_copy_has_skipped_its_first_inputs_if_at_most_a_tenth_of_them_have_an_output(processed, skipped):
+    recording = Recording(200)
+    recording.output(*processed)
+    recording.commit(200)
+    assert copy_phases.skipped_at_start(recording.evidence()) == skipped
 
 
 @pytest.mark.parametrize(

@@ -1,6 +1,5 @@
 """Runs one more copy of an application, with what the warm-up of the first copy has shown."""
 
-import math
 from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any
@@ -10,6 +9,7 @@ from ordeal.app.checking import checks
 from ordeal.app.declared.declaration import App
 from ordeal.app.declared.steps import Step
 from ordeal.app.logs import Logs, Record
+from ordeal.app.recorded.evidence import Evidence
 from ordeal.app.running import pacing
 from ordeal.app.running.app_phases import AppPhases
 from ordeal.app.running.collector import Collector
@@ -18,7 +18,8 @@ from ordeal.app.running.topic_feed import TopicFeed
 from ordeal.app.running.warmup import Warmup
 from ordeal.errors import OrdealError
 
-FIRST_INPUTS = 100  # a mistake may lose some of them, but state of the first copy makes the application skip them all
+FIRST_INPUTS = 100  # a mistake may lose some of them, but state of the first copy makes the application skip nearly all
+SKIPPED_PER_PROCESSED = 9  # state that is keyed by offset misses a few inputs, because each copy has its markers at other offsets
 
 
 @dataclass(frozen=True)
@@ -46,6 +47,20 @@ class Withdrawn(Exception):
     """The other copies have taken all steps, or one of them has ended the steps with its alarm."""
 
 
+def skipped_at_start(evidence: Evidence) -> int:
+    """Returns how many inputs have no output in the longest prefix in which nearly all have none."""
+    missing = {one.id for one, _, _ in checks.missing_outputs(evidence)}
+    skipped = processed = found = 0
+    for one in evidence.visible_inputs:
+        if any(evidence.count(one, to) for to in range(len(evidence.destinations))):
+            processed += 1
+        elif one.id in missing:
+            skipped += 1
+        if skipped >= SKIPPED_PER_PROCESSED * processed:
+            found = skipped
+    return found
+
+
 class _LaterWarmup(Warmup):
     """It has little to infer, but later values and traffic are compared with it, so it needs as many outputs as the first."""
 
@@ -61,12 +76,8 @@ class _LaterWarmup(Warmup):
         self._feed.set_rate(pacing.limited_rate(self.app, logs, records, self._backlog_max))
         if not ((last or sum(map(len, records)) >= self._needed) and super().poll(logs, now_ms, last, records)):
             return False
-        evidence = self.collector.collect(logs, records)
-        first_done = next(
-            (one.id for one in evidence.visible_inputs if any(evidence.count(one, to) for to in range(len(records)))), math.inf
-        )
-        if (skipped := len({one.id for one, _, _ in checks.missing_outputs(evidence) if one.id < first_done})) >= FIRST_INPUTS:
-            raise OrdealError(f"it consumed {skipped:,} inputs before its first output, although the first copy had processed them")
+        if (skipped := skipped_at_start(self.collector.collect(logs, records))) >= FIRST_INPUTS:
+            raise OrdealError(f"it skipped {skipped:,} of its first inputs, although the first copy had processed them")
         return True
 
 
