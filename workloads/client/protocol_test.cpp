@@ -33,9 +33,9 @@ TEST_CASE("librdkafka's versions follow its release, and of a release that nobod
   CHECK(later.apis.at("OffsetForLeaderEpoch") == VersionRange{2, 2});
   CHECK(rdkafka_speaks("2.10.1").apis.at("Metadata") == VersionRange{0, 12});
   CHECK(rdkafka_speaks("2.15.0").apis.at("Fetch") == VersionRange{0, 16});
-  CHECK(rdkafka_speaks("2.16.0").apis.at("ListOffsets") == VersionRange{0, 7});
-  CHECK_FALSE(rdkafka_speaks("2.16.0").apis.contains("OffsetForLeaderEpoch"));
-  for (const char* unknown : {"1.9.2", "2.16.1", "3.0.0", "2.5.0-RC1", "2.5", "", "x"}) {
+  CHECK(rdkafka_speaks("2.17.0").apis.at("ListOffsets") == VersionRange{0, 7});
+  CHECK(rdkafka_speaks("2.17.0").apis.at("OffsetForLeaderEpoch") == VersionRange{2, 2});
+  for (const char* unknown : {"1.9.2", "2.17.1", "3.0.0", "2.5.0-RC1", "2.5", "", "x"}) {
     CAPTURE(unknown);
     CHECK(rdkafka_speaks(unknown).apis.empty());
     CHECK(rdkafka_speaks(unknown).unknown.find("are unknown") != std::string::npos);

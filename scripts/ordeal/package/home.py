@@ -20,7 +20,7 @@ from ordeal.toolchain import build
 PROGRAMS = (*build.TRIAL_TARGETS, *build.OTHER_PROGRAMS)
 BINARIES = (*PROGRAMS, paths.CLOCK_LIBRARY)
 # The projects that this librdkafka vendors or links statically, each with its Debian source package and its upstream source.
-LIBRDKAFKA_VERSION = "2.16.0"
+LIBRDKAFKA_VERSION = "2.17.0"
 IN_LIBRDKAFKA = {
     "librdkafka": ("librdkafka", f"https://github.com/confluentinc/librdkafka, tag v{LIBRDKAFKA_VERSION}"),
     "nanopb": ("nanopb", "https://github.com/nanopb/nanopb"),

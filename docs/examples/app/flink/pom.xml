@@ -6,7 +6,7 @@
   <artifactId>example-flink</artifactId>
   <version>1</version>
   <properties>
-    <flink.version>2.2.0</flink.version>
+    <flink.version>2.3.0</flink.version> <!-- the Kafka connector has no build for a later minor release -->
     <buildDirectory>target</buildDirectory>
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
@@ -25,7 +25,7 @@
     <dependency>
       <groupId>org.apache.flink</groupId>
       <artifactId>flink-connector-kafka</artifactId>
-      <version>5.0.0-2.2</version>
+      <version>5.1.0-2.3</version>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
