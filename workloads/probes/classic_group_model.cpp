@@ -24,7 +24,8 @@ class ClassicGroupModel final : public Model {
       : client_(options.client),
         group_(options.name),
         offsets_(*client_, group_),
-        rebalance_timeout_(client_->one_in(3) ? kShortTimeout : kLongSession) {}
+        // By default, the first rebalance waits for 3 s. With the short timeout, the model would always end there.
+        rebalance_timeout_(client_->one_in(3) && client_->has_short_timers() ? kShortTimeout : kLongSession) {}
 
   env::Task<> begin() override {
     co_await ensure_topic(client_, topic_, 2, 1);
