@@ -16,6 +16,10 @@ from ordeal.errors import OrdealError
 from ordeal.kafka.admin import call
 
 UNSUPPORTED_VERSION = 35
+# What Clang 22 needs to build each released commit.
+MORE_STEPS = "-fconstexpr-steps=100000000"  # with the headers of GCC 16, a table of CRC-32C exceeds the default
+ANY_LEVEL = "-Xclang=-fno-validate-pch"  # one precompiled header serves several optimization levels
+FLAGS = {"7ce1db7": "", "274856e6": MORE_STEPS, "5228d27d": MORE_STEPS, "ead52a54": f"{MORE_STEPS} {ANY_LEVEL}"}
 
 
 def joins(cluster):
@@ -41,8 +45,9 @@ def released_broker(commit):
             pytest.skip(f"this clone has no commit {commit}")
         tree.mkdir(parents=True, exist_ok=True)
         subprocess.run(["tar", "-x", "-C", tree], input=archive.stdout, check=True)
-    configure = ("--preset", "dev", "-DBUILD_TESTING=OFF", "-DCMAKE_CXX_FLAGS_RELWITHDEBINFO=-O0")  # the quickest to build
+    configure = ("--preset", "dev", "-DBUILD_TESTING=OFF")
     configure += ("-DCMAKE_C_COMPILER=clang-22", "-DCMAKE_CXX_COMPILER=clang++-22")  # these releases build only with Clang
+    configure += (f"-DCMAKE_CXX_FLAGS={FLAGS[commit]}",)
     for arguments in (configure, ("--build", "build/dev", "-j2", "--target", "ordeal-broker")):
         done = subprocess.run(["cmake", *arguments], cwd=tree, capture_output=True, text=True)
         assert done.returncode == 0, done.stdout + done.stderr
