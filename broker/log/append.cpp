@@ -156,7 +156,7 @@ PartitionLog::AppendResult PartitionLog::append_as_leader(const Source& batches,
   for (const Accepted& batch : *accepted) {
     if (auto refused = check_producer(batch.view, origin, proof)) return std::unexpected(std::move(*refused));
   }
-  return write_accepted(*accepted, batches.owner, epoch, wall);
+  return write_accepted(*accepted, batches.owner, epoch, wall, proof);
 }
 
 // What concerns transactions: markers, the epochs of coordinators' own batches, and who may begin one here (KIP-890).
@@ -325,7 +325,7 @@ std::optional<AppendError> PartitionLog::check_records(const wire::BatchView& ba
 // `owner` keeps the caller's bytes, if it does.
 PartitionLog::AppendResult PartitionLog::write_accepted(std::vector<Accepted>& batches,
                                                         const std::shared_ptr<const void>& owner, LeaderEpoch epoch,
-                                                        WallMs wall) {
+                                                        WallMs wall, const AppendProof& proof) {
   AppendInfo info;
   info.base_offset = log_end_;
   info.log_start = log_start_;
@@ -354,7 +354,7 @@ PartitionLog::AppendResult PartitionLog::write_accepted(std::vector<Accepted>& b
     active().note(facts, config_.index_interval_bytes);
     log_end_ = facts.last + 1;
     if (epochs_.assign(epoch, base)) epochs_dirty_ = true;
-    count_batch(batch, base, wall);
+    count_batch(batch, base, wall, proof);
     info.last_offset = facts.last;
   }
   return info;

@@ -147,8 +147,12 @@ void PartitionLog::await_first(ByteView bytes, WallMs now) {
 
 // --- Transactions ---
 
-void PartitionLog::count_batch(const wire::BatchView& batch, Offset base, WallMs seen) {
-  if (batch.is_control() || !batch.is_transactional()) verifications_.end(batch.producer_id());
+void PartitionLog::count_batch(const wire::BatchView& batch, Offset base, WallMs seen, const AppendProof& proof) {
+  if (batch.is_control() && proof.transaction_version >= 2) {
+    verifications_.end_before(batch.producer_id(), batch.producer_epoch());
+  } else if (batch.is_control() || !batch.is_transactional()) {
+    verifications_.end(batch.producer_id());
+  }
   const std::optional<FinishedTxn> done = producers_.update(batch, base, seen);
   if (!done || !done->aborted) return;
   ORDEAL_MARK("log.transaction_aborted");

@@ -242,7 +242,7 @@ class PartitionLog {
                                            WallMs& max_timestamp, bool& in_order) const;
   std::expected<AppendInfo, AppendError> write_accepted(std::vector<Accepted>& batches,
                                                         const std::shared_ptr<const void>& owner, LeaderEpoch epoch,
-                                                        WallMs wall);
+                                                        WallMs wall, const AppendProof& proof);
   Status write(std::initializer_list<Source> parts);  // at the end of the active segment
   LateWrite late_write(Segment& segment) const;
   Status write_tails();  // now, by the caller
@@ -272,7 +272,7 @@ class PartitionLog {
   void forgot_producers(ProducerId largest) { new_producers_from_ = std::max(new_producers_from_, largest + 1); }
 
   // A batch that is in the log at `base`: producers, guards and aborted transactions follow.
-  void count_batch(const wire::BatchView& batch, Offset base, WallMs seen);
+  void count_batch(const wire::BatchView& batch, Offset base, WallMs seen, const AppendProof& proof = {});
 
   // compaction.cpp
   Offset cleanable_end(WallMs now, Offset high_watermark) const;

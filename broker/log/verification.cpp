@@ -28,6 +28,10 @@ std::int32_t Verifications::lowest_sequence(ProducerId producer, ProducerEpoch e
   return found == open_.end() || found->second.epoch != epoch ? wire::kNoSequence : found->second.lowest_sequence;
 }
 
+void Verifications::end_before(ProducerId producer, ProducerEpoch epoch) {
+  if (const auto found = open_.find(producer); found != open_.end() && found->second.epoch < epoch) open_.erase(found);
+}
+
 void Verifications::expire(WallMs now, std::int64_t idle_ms) {
   std::erase_if(open_, [&](const auto& item) { return now - item.second.last_asked >= idle_ms; });
 }

@@ -4,6 +4,9 @@
 // which that transaction may end: then the batch would open one that nobody ends. So a guard is taken before the
 // coordinator is asked, every marker of the producer voids the guards that are out, and the append is refused with a
 // void one. Guards are of this log object only: a restart or a truncation voids them all.
+//
+// With transaction version 2, a marker has the epoch of the next transaction, whose first batch may arrive before it.
+// Such a marker ends only transactions of earlier epochs, so it voids only their guards.
 #pragma once
 
 #include <cstdint>
@@ -38,6 +41,7 @@ class Verifications {
   // takes its guard. kNoSequence: nothing is known.
   std::int32_t lowest_sequence(ProducerId producer, ProducerEpoch epoch) const;
   void end(ProducerId producer) { open_.erase(producer); }
+  void end_before(ProducerId producer, ProducerEpoch epoch);
   void clear() { open_.clear(); }
   void expire(WallMs now, std::int64_t idle_ms);
 
