@@ -49,7 +49,8 @@ def _link_dependencies(file: str, directory: Path) -> None:
     own = {"LD_LIBRARY_PATH": ":".join(filter(None, [str(Path(file).parent), os.environ.get("LD_LIBRARY_PATH")]))}
     listing = subprocess.run(["ldd", file], env=os.environ | own, capture_output=True, text=True, errors="surrogateescape").stdout
     for name, path in re.findall(r"^\t([^/\s]+) => (/.+) \(0x\w+\)$", listing, re.MULTILINE):
-        (directory / name).symlink_to(path)
+        if name != SONAME:  # librdkafka++ depends on it
+            (directory / name).symlink_to(path)
 
 
 @cache

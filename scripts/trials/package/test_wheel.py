@@ -93,11 +93,12 @@ def test_an_unusable_setup_gets_advice(system, script, code, message):
 @pytest.mark.parametrize("suite", sorted({OLDEST, "trixie"}))
 def test_a_trial_runs_with_the_librdkafka_of_the_system(wheel, tmp_path, suite):
     """Its directory also has other releases of the libraries that the wheel bundles."""
-    system = System(tmp_path, wheel, suite, "librdkafka1")
+    system = System(tmp_path, wheel, suite, "librdkafka++1")
     system.run(f"python3 -m venv /venv; /venv/bin/pip install {system.wheel}")
     system.run("cd; /venv/bin/ordeal run --time 1s --plan none --workload log --librdkafka /usr/lib/*/librdkafka.so.1")
     versions = json.loads((system.root / "tmp" / "runs" / "latest" / "trial.json").read_text())["versions"]
     assert system.run("dpkg-query -W -f '${Version}' librdkafka1").startswith(versions["client librdkafka"] + "-")
+    assert "undefined symbol" in system.run("cd; /venv/bin/ordeal run --librdkafka /usr/lib/*/librdkafka++.so.1", 64)
 
 
 @pytest.mark.long
