@@ -71,11 +71,12 @@ def call(directory, *arguments):
 
 def python_with(home, *requirements, older=None):
     """Returns the interpreter of an environment in `home`. `older` names a release of Python, which comes from conda-forge."""
-    if older:
-        call(None, "micromamba", "create", "-qy", "-p", home, "-c", "conda-forge", f"python={older}")
-    else:
-        call(None, sys.executable, "-m", "venv", "--without-pip", home)
-    call(None, sys.executable, "-m", "pip", "--python", home / "bin" / "python", "install", "-q", *requirements)
+    with locked(home.with_name(f"{home.name}-lock")):  # tests in other processes may use the environment, so it is not replaced
+        if not older:
+            call(None, sys.executable, "-m", "venv", "--without-pip", home)
+        elif not (home / "bin" / f"python{older}").exists():
+            call(None, "micromamba", "create", "-qy", "-p", home, "-c", "conda-forge", f"python={older}")
+        call(None, sys.executable, "-m", "pip", "--python", home / "bin" / "python", "install", "-q", *requirements)
     return str(home / "bin" / "python")
 
 
