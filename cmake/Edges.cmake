@@ -19,7 +19,9 @@ if(ORDEAL_GCC)
   set(functions "(${functions})")
   execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-prog-name=as OUTPUT_VARIABLE assembler OUTPUT_STRIP_TRAILING_WHITESPACE
                   COMMAND_ERROR_IS_FATAL ANY)
-  configure_file(${CMAKE_CURRENT_LIST_DIR}/edges-as.in edges/as @ONLY)
+  # GCC silently skips an assembler that is not executable, and a copy of the sources may have lost that permission.
+  configure_file(${CMAKE_CURRENT_LIST_DIR}/edges-as.in edges/as @ONLY
+                 FILE_PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
   set(options -fsanitize-coverage=trace-pc -Bedges/)
 else()
   list(JOIN prefixes "*\nfun:" functions)

@@ -103,7 +103,7 @@ PLANTS = {
     "MemberFencing": plant("coord/group/shard_members.cpp", "request.generation_id != group->generation", "false"),
     "Membership": plant("coord/group/shard_consumer.cpp", "request.member_epoch != current.previous_epoch", "true"),
     "Assignment": plant("coord/group/consumer/change.cpp", "before.pattern != member.pattern", "false"),
-    "AssignmentFollowsTopic": plant("coord/group/consumer/change.cpp", "hash == group_->epoch().topics_hash", "true"),
+    "AssignmentFollowsTopic": plant("coord/group/consumer/change.cpp", "next.topics_hash == group_->epoch().topics_hash", "true"),
     "MemberEpochs": plant("coord/group/consumer/change.cpp", "last.epoch >= group_->epoch().epoch", "false"),
     "Reconciliation": plant("coord/group/consumer/change.cpp", "target.contains(at)", "true"),
     "ShareDelivery": plant("coord/share/share_partition.cpp", "status.holder == holder", "true", 2),
