@@ -52,7 +52,8 @@ constexpr AllowanceKind kReissuedGeneration{
     "The first commit preceded every assignment of its generation, which was therefore not yet replicated"};
 constexpr AllowanceKind kClientResend{
     "client-resend", Effect::client, "Duplicates with another producer epoch or sequence",
-    "A recorded epoch bump that no wrong rejection caused, or a failed send of that client",
+    "A failed send of that client, or a recorded epoch bump that no wrong rejection caused. A broker may reject the "
+    "retry of a stored batch as out of order once five later ones of that producer epoch follow it",
     "Records that were in flight then"};
 constexpr AllowanceKind kAbandonedBatch{
     "abandoned-batch", Effect::client, "A lost or rejected write",

@@ -78,7 +78,7 @@ class ProducerRestarts final : public Causes {
       if (same_epoch || reset.old_producer_id != first->producer_id ||
           reset.old_producer_epoch != first->producer_epoch)
         continue;
-      if (rejects(reset, *first) && !may_be_deposed(reset, *first, send)) {
+      if (wrongly_rejects(reset, *first) && !may_be_deposed(reset, *first, send)) {
         duplicate.symptom = Symptom::rejected;
         if (evidence.is_fully_traced(partition.name) || !evidence.troubled_between(0, reset.time_ns)) return nullptr;
         return stored({.kind = &kClientResend,
@@ -98,9 +98,10 @@ class ProducerRestarts final : public Causes {
     return stored(std::move(allowance));
   }
 
-  static bool rejects(const history::ProducerReset& reset, const history::AuditBatch& batch) {
-    return (reset.cause_code == kOutOfOrderSequence || reset.cause_code == kUnknownProducerId) &&
-           reset.cause_object == batch.object && reset.cause_sequence == batch.base_sequence;
+  [[nodiscard]] bool wrongly_rejects(const history::ProducerReset& reset, const history::AuditBatch& batch) const {
+    if (reset.cause_object != batch.object || reset.cause_sequence != batch.base_sequence) return false;
+    return reset.cause_code == kUnknownProducerId ||
+           (reset.cause_code == kOutOfOrderSequence && !may_be_forgotten(index, batch, reset.time_ns));
   }
 
   [[nodiscard]] bool may_be_deposed(const history::ProducerReset& reset, const history::AuditBatch& batch,

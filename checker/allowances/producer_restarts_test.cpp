@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "checker/allowances/allowances_test.h"
+#include "checker/evidence/refusals.h"
 
 namespace ordeal::checker::testing {
 namespace {
@@ -40,6 +41,55 @@ TEST_CASE("an epoch bump explains only the records of that epoch that were in fl
   CHECK(bumped(1000, 0) == "client-resend");
   CHECK(bumped(1100, 0) == "unknown");
   CHECK(bumped(1000, 1) == "unknown");
+}
+
+// The batch at offset 0 is stored, later batches follow it, and the broker rejects its retry.
+struct RejectedRetry {
+  int later = 5;
+  ProducerId last_producer = 7;  // of the last of those batches
+  ProducerEpoch last_epoch = 0;
+  bool last_is_sent_after_rejection = false;
+  std::int32_t code = kOutOfOrderSequence;
+  bool is_resent = true;  // in a new producer epoch; otherwise the send fails
+
+  [[nodiscard]] Verdict verdict() const {
+    Script script;
+    std::vector<std::pair<Offset, std::uint64_t>> log{{0, 0}};
+    const auto append = [&](ProducerId producer, ProducerEpoch epoch) {
+      const Offset offset = std::ssize(log);
+      script.send(log.size(), offset)
+          .batch(offset, offset, producer, epoch, producer == 7 && epoch == 0 ? int(offset) : 0);
+      log.emplace_back(offset, log.size());
+    };
+    script.invoke(0).batch(0, 0, 7, 0, 0);
+    while (std::ssize(log) < later) append(7, 0);
+    if (!last_is_sent_after_rejection) append(last_producer, last_epoch);
+    if (is_resent)
+      script.recorder().producer_reset({1, 1000 * kMs, 7, 0, 7, 2, code, 0, 0});
+    else
+      script.info(0, 0, 1, {"OUT_OF_ORDER_SEQUENCE_NUMBER", code, "", false, ""});
+    script.later(2);
+    if (last_is_sent_after_rejection) append(last_producer, last_epoch);
+    if (const Offset offset = std::ssize(log); is_resent) {
+      script.ok(0, offset).batch(offset, offset, 7, 2, 0);
+      log.emplace_back(offset, 0);
+    }
+    return script.audit(log, std::ssize(log)).judge();
+  }
+  [[nodiscard]] std::string ruled() const { return ruling(verdict(), "duplicate"); }
+};
+
+TEST_CASE("a broker may reject a retry only after five later batches of that producer epoch") {
+  CHECK(RejectedRetry{}.ruled() == "client-resend");
+  CHECK(RejectedRetry{.code = kUnknownProducerId}.ruled() == "violated");
+  CHECK(RejectedRetry{.is_resent = false}.verdict().find("duplicate")->status == Standing::held);
+  for (const bool is_resent : {true, false}) {
+    CAPTURE(is_resent);
+    CHECK(RejectedRetry{.later = 4, .is_resent = is_resent}.ruled() == "violated");
+    CHECK(RejectedRetry{.last_producer = 8, .is_resent = is_resent}.ruled() == "violated");
+    CHECK(RejectedRetry{.last_epoch = 1, .is_resent = is_resent}.ruled() == "violated");
+    CHECK(RejectedRetry{.last_is_sent_after_rejection = true, .is_resent = is_resent}.ruled() == "violated");
+  }
 }
 
 TEST_CASE("without a final read, a duplicate after a timeout is not blamed on the broker") {

@@ -11,6 +11,10 @@ namespace {
 
 constexpr int kBatchesThatBrokersRemember = 5;  // per producer and partition
 
+std::span<const history::AuditBatch> batches_after(const Partition& partition, const history::AuditBatch& batch) {
+  return std::span(partition.batches).subspan(static_cast<std::size_t>(&batch - partition.batches.data()) + 1);
+}
+
 // Searches the batches after `original`, the batch at the offset that the lost write was acknowledged with.
 class ReuseSearch {
  public:
@@ -23,7 +27,7 @@ class ReuseSearch {
       return SequenceReuse::ruled_out;
     const history::AuditBatch* previous = &original_;
     int remembered = 1;
-    for (const history::AuditBatch& batch : later_batches()) {
+    for (const history::AuditBatch& batch : batches_after(partition_, original_)) {
       const Send* first = sender(batch.base_offset);
       const bool same_producer = batch.producer_id == original_.producer_id;
       const bool same_client = same_producer || (first != nullptr && first->process == lost_.process);
@@ -47,10 +51,6 @@ class ReuseSearch {
     constexpr std::int64_t kSequences = std::int64_t{1} << 31;
     return (previous.base_sequence + previous.last_offset - previous.base_offset + 1) % kSequences ==
            next.base_sequence;
-  }
-
-  [[nodiscard]] std::span<const history::AuditBatch> later_batches() const {
-    return std::span(partition_.batches).subspan(static_cast<std::size_t>(&original_ - partition_.batches.data()) + 1);
   }
 
   [[nodiscard]] const Send* sender(std::int64_t offset) const {
@@ -86,6 +86,21 @@ SequenceReuse sequence_reuse(const Index& index, const Send& lost) {
   const history::AuditBatch* original = batch_at(index.partitions[lost.object], lost.offset);
   if (original == nullptr || original->producer_id < 0) return SequenceReuse::ruled_out;
   return ReuseSearch(index, lost, *original).result();
+}
+
+bool may_be_forgotten(const Index& index, const history::AuditBatch& batch, std::uint64_t time_ns) {
+  const Partition& partition = index.partitions[batch.object];
+  int appended = 0;
+  for (const history::AuditBatch& later : batches_after(partition, batch)) {
+    if (later.control != history::ControlType::data) continue;
+    // Whatever follows a record in the log was appended after that record was sent.
+    const Send* first = index.send_of(partition.value_at(later.base_offset));
+    if (first != nullptr && first->invoke_ns > time_ns) return false;
+    if (later.producer_id == batch.producer_id && later.producer_epoch == batch.producer_epoch &&
+        ++appended == kBatchesThatBrokersRemember)
+      return true;
+  }
+  return false;
 }
 
 }  // namespace ordeal::checker

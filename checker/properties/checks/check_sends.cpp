@@ -67,17 +67,20 @@ void check_moved(const Partition& partition, std::uint64_t value, const Send& se
 
 // A broker knows a repeated batch by its first and last sequence. When the client gives up some of a batch (its time is
 // over) and sends the rest again, that is another batch, which every broker refuses as out of order. So a refusal
-// speaks of the held batch only if both its ends were told the same.
-void mark_other_batches(Index& index) {
+// speaks of the held batch only if both its ends were told the same. Even then it is correct if the batch is no longer
+// among the producer's last five: the send just has an unknown outcome.
+void classify_rejections(Index& index) {
   if (std::ranges::none_of(index.sends, [](const Send& send) { return (send.flags & kOutOfOrder) != 0; })) return;
   for (std::size_t object = 0; object < index.partitions.size(); ++object) {
     for (const history::AuditBatch& batch : index.partitions[object].batches) {
       const Send* first = sender_at(index, object, batch.base_offset);
       const Send* last = sender_at(index, object, batch.last_offset);
       const auto refused = [](const Send* send) { return send == nullptr || (send->flags & kOutOfOrder) != 0; };
-      if (refused(first) && refused(last)) continue;
+      const bool is_other = !refused(first) || !refused(last);
+      if (!is_other && (first == nullptr || !may_be_forgotten(index, batch, first->end_ns))) continue;
       for (std::int64_t offset = batch.base_offset; offset <= batch.last_offset; ++offset) {
-        if (Send* send = sender_at(index, object, offset)) send->flags |= kOtherBatch;
+        if (Send* send = sender_at(index, object, offset))
+          send->flags = is_other ? send->flags | kOtherBatch : send->flags & ~kOutOfOrder;
       }
     }
   }
@@ -87,7 +90,7 @@ void mark_other_batches(Index& index) {
 
 void check_sends(Index& index, Acks acks, Findings& findings) {
   Counts& counts = index.counts;
-  mark_other_batches(index);
+  classify_rejections(index);
   for (std::uint64_t value = 0; value < index.sends.size(); ++value) {
     Send& send = index.sends[value];
     if (send.state == Sent::never) continue;
