@@ -300,16 +300,23 @@ TEST_CASE("a marker between the answer and the append voids the guard, also in t
 }
 
 TEST_CASE("a marker of transaction version 2 voids only the guards of earlier epochs") {
-  const auto is_appended_after = [](ProducerEpoch marker_epoch, std::int8_t version) {
+  const auto is_appended_after = [](std::int8_t version) {
     TxnLog t(verifying());
     REQUIRE(t.verified(1, 0, t.begin(1, 0, 0, true).value()));
     const VerificationGuard of_next_transaction = t.begin(1, 1, 0, true).value();
-    REQUIRE(t.mark(1, ControlType::commit, marker_epoch, 1, version));
+    REQUIRE(t.mark(1, ControlType::commit, 1, 1, version));
     return t.verified(1, 0, of_next_transaction, 1).has_value();
   };
-  CHECK(is_appended_after(1, 2));
-  CHECK_FALSE(is_appended_after(2, 2));
-  CHECK_FALSE(is_appended_after(1, 1));
+  CHECK(is_appended_after(2));
+  CHECK_FALSE(is_appended_after(1));
+
+  // The log rejects an earlier epoch anyway, so only the guards themselves show that bound.
+  Verifications guards;
+  const VerificationGuard guard = guards.begin(1, 1, 0, true, kTestNow);
+  guards.end_before(1, 1);
+  CHECK(guards.holds(1, 1, guard));
+  guards.end_before(1, 2);
+  CHECK_FALSE(guards.holds(1, 1, guard));
 }
 
 TEST_CASE("while an earlier batch waits for its verification, a later one is not let in before it") {

@@ -20,7 +20,13 @@ class Plant(Mutant):
     """Replaces any expression, or drops a statement. The changes of one bug have its number as their `line`."""
 
     def start_in(self, text):
-        return [found.start() for found in re.finditer(re.escape(self.original), text)][self.occurrence]
+        """Returns None if the occurrence is missing, or is part of a longer name or of a member access."""
+        found = list(re.finditer(re.escape(self.original), text))
+        if len(found) <= self.occurrence:
+            return None
+        start, end = found[self.occurrence].span()
+        is_cut = re.search(r"(\w|\.|->|::)\Z", text[start - 2 : start]) or re.fullmatch(r"\w\w", text[end - 1 : end + 1])
+        return None if is_cut else start
 
     def switchable(self, _):
         return f"(ordeal_mutant({self.line}) ? ({self.changed}) : ({self.original}))" if self.changed else super().switchable(self.line)
@@ -117,7 +123,14 @@ CHANGES = [dataclasses.replace(change, line=number) for number, changes in enume
 
 
 def test_every_planted_bug_still_applies_to_the_sources():
-    assert [change for change in CHANGES if (paths.ROOT / change.file).read_text().count(change.original) <= change.occurrence] == []
+    assert [change for change in CHANGES if change.start_in((paths.ROOT / change.file).read_text()) is None] == []
+
+
+@pytest.mark.parametrize("text", ["(other)", "(my_hash == it)", "(next.hash == it)", "(next->hash == it)", "(hash == item)"])
+def test_a_planted_bug_replaces_only_whole_names(text):
+    (change,) = plant("file", "hash == it", "true")
+    assert change.start_in("if (hash == it)") == 4
+    assert change.start_in(text) is None
 
 
 @pytest.fixture(scope="module")
