@@ -72,9 +72,11 @@ def environment(file: str) -> dict[str, str]:
         command = [str(paths.binary("ordeal-workload")), "--help"]
         return subprocess.run(command, env=os.environ | found | how, capture_output=True, text=True, errors="replace")
 
-    if paths.INSTALLED and load(LD_BIND_NOW="1").returncode != 0 and shutil.which("ldd"):
+    done = load(LD_BIND_NOW="1")
+    if done.returncode != 0 and paths.INSTALLED and shutil.which("ldd"):
         _link_dependencies(file, directory)  # it may need a newer OpenSSL, for example, than the wheel has
-    if (done := load(LD_BIND_NOW="1")).returncode != 0:
+        done = load(LD_BIND_NOW="1")
+    if done.returncode != 0:
         why = done.stderr.strip().rpartition(f"{SONAME}: ")[2].rpartition("ordeal-workload: ")[2]
         raise usage(f"--librdkafka {file}: {why or f'loading it fails with exit code {done.returncode}'}", ADVICE)
     if str(directory) not in load(LD_TRACE_LOADED_OBJECTS="1").stdout:  # the loader silently skips such a file
