@@ -35,7 +35,8 @@ def audit_trial(runs: Path, workload: str, client: str, *options: str) -> None:
     """Runs a short trial with the default settings, and audits its verdict."""
     if workload == "share" and client != "native":  # a prefetching client's locks are checked only between faults
         (runs / "plan.yaml").write_text(TWO_FAULTS)
-        options = (*options, "--plan", str(runs / "plan.yaml"))
+        # A first delivery proves a lock only if the record is new, so the consumers must catch up before the first fault.
+        options = (*options, "--plan", str(runs / "plan.yaml"), "--rate", "200")
     wanted = ",".join(sorted(CHECKED[workload]))
     done = ordeal(runs, "run", "--workload", workload, "--client", client, *UNTIL_CHECKED, wanted, "--rate", "1000", *options)
     assert done.returncode == 0, told(done)
