@@ -40,7 +40,7 @@ class Recording:
         self.now += 100
         record = {"offset": offset, "key": coded(key), "value": coded(value), "headers": [(k, coded(v)) for k, v in headers]}
         batch = {"time_ms": self.now, "append_time": True, "producer": producer, "epoch": 0, "transactional": transactional, "count": 1}
-        self.add({"topic": topic, "partition": partition, "records": [record]} | batch)
+        self.add({"topic": topic, "partition": partition, "offset": offset, "records": [record]} | batch)
         if transactional:
             self.touched.setdefault(producer, set()).add((topic, partition))
 
@@ -72,8 +72,13 @@ class Recording:
         self.state(producer, 2 if marker == "commit" else 3, partitions)
         for topic, partition in partitions:
             if topic not in unmarked:
-                self.add({"topic": topic, "partition": partition, "producer": producer, "marker": marker, "time_ms": self.now})
+                self.mark(producer, topic, partition, marker)
         self.state(producer, 4 if marker == "commit" else 5)
+
+    def mark(self, producer, topic, partition=0, marker="commit"):
+        """The marker does not use up its offset, so that tests can count records."""
+        place = {"topic": topic, "partition": partition, "offset": self.ends.get((topic, partition), -1) + 1, "count": 1}
+        self.add(place | {"producer": producer, "marker": marker, "time_ms": self.now})
 
     def assign(self, instance, session_ms=6000):
         """Appends a GroupMetadataValue of version 0 that assigns app-in/0 to this instance."""

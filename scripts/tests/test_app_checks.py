@@ -119,7 +119,7 @@ def test_one_split_transaction_among_correct_ones_is_found():
 def test_empty_partitions_and_repeated_markers_do_not_shift_transactions():
     recording = Recording(3)
     recording.transaction([0], 1)
-    recording.add({"topic": "app-out", "partition": 0, "producer": 1, "marker": "commit", "time_ms": recording.now})
+    recording.mark(1, "app-out")
     recording.touched[1] = {("app-out", 0)}
     recording.transaction([], 1)
     recording.transaction([1], 2)

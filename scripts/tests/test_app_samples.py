@@ -121,7 +121,7 @@ def test_an_output_with_a_narrow_id_is_matched(tmp_path):
     logs.decoder = application(tmp_path, '{"id": "{id:int32}"}').decoder()
     row = {"offset": 0, "key": text(NARROW), "value": text(f"bill {NARROW}"), "headers": [["order", text(NARROW)], ["none", None]]}
     batch = {"topic": "app-out", "partition": 0, "time_ms": 1, "append_time": True, "producer": -1, "epoch": -1, "transactional": False}
-    logs.add(batch | {"count": 1, "records": [row]})
+    logs.add(batch | {"offset": 0, "count": 1, "records": [row]})
     found = logs.records["app-out"][0]
     assert [inputs.ids_in(part) for part in (found.key, found.value, found.headers["order"])] == [[ID(0)]] * 3
 

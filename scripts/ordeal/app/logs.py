@@ -104,6 +104,7 @@ class Logs:
         self.skewed_from_ms = skewed_from_ms  # see clocks.py
         self.records: dict[str, list[Record]] = defaultdict(list)  # by topic, in offset order within a partition
         self.sizes: Counter[str] = Counter()  # record counts per topic, including topics whose records are not stored
+        self.positions: Counter[Partition] = Counter()  # the offset up to which each partition has been read
         self.commits: list[Commit] = []
         self.generations: dict[str, list[Generation]] = defaultdict(list)
         self.joined: set[str] = set()  # the groups that have had members, with any protocol
@@ -133,12 +134,14 @@ class Logs:
     def add(self, line: dict[str, Any]) -> None:
         topic, partition = sys.intern(line["topic"]), line["partition"]
         if "moved_to" in line:
+            self.positions[topic, partition] = line["moved_to"]
             self.gaps[topic, partition] = f"offset {line['moved_from']} no longer exists"
             self._open = {key: span for key, span in self._open.items() if key[1:] != (topic, partition)}  # the gap may hold their markers
         if "unreadable" in line:
             self.gaps[topic, partition] = line["unreadable"]
         if "producer" not in line:
             return
+        self.positions[topic, partition] = line["offset"] + line["count"]
         key = (line["producer"], topic, partition)
         if "marker" in line:
             self._end(key, line["marker"] == "commit", line["time_ms"])

@@ -10,7 +10,8 @@ from confluent_kafka import Consumer, Producer, TopicPartition
 from harness import until
 
 from ordeal import Broker
-from ordeal.app.logs import Logs
+from ordeal.app.logs import OFFSETS, Logs
+from ordeal.app.running import hidden_offsets
 from ordeal.app.running.groups import Groups
 from ordeal.app.running.hidden_offsets import HiddenOffsets
 from ordeal.app.running.implied_states import ImpliedStates
@@ -114,3 +115,23 @@ def test_an_offset_that_only_the_coordinator_has_is_hidden(broker, resume, in_lo
     offsets.query()
     offsets.compare(SimpleNamespace(commits=[SimpleNamespace(group="g", of=("a", 0), offset=offset) for offset in in_log]))
     assert offsets.group == group and bool(offsets.reason) == bool(group)
+
+
+def test_offsets_are_hidden_only_if_the_followed_log_was_read_to_its_end(broker, monkeypatch):
+    monkeypatch.setattr(hidden_offsets, "LAG_S", 0)
+    broker.coordinator("g")
+    with contextlib.closing(Consumer(broker.librdkafka_config | {"group.id": "g"})) as consumer:
+        consumer.commit(offsets=[TopicPartition("a", 0, 7)], asynchronous=False)
+        numbers = consumer.list_topics(OFFSETS, WAIT_S).topics[OFFSETS].partitions
+        number = admin.coordinator_partition("g", len(numbers))
+        _, end = consumer.get_watermark_offsets(TopicPartition(OFFSETS, number), WAIT_S)
+    app = SimpleNamespace(inputs=[SimpleNamespace(topic="a")], is_without_offsets=False, resume="", group="")
+    offsets, logs = HiddenOffsets(app, broker.bootstrap, lambda: socket.create_connection), Logs()
+    offsets.query()
+    batch = {"topic": OFFSETS, "partition": number, "time_ms": 0, "append_time": False, "producer": -1, "epoch": -1}
+    for offset in range(end):  # none of these batches has a commit
+        offsets.poll(logs)
+        assert (offsets.group, app.resume) == ("", "")
+        logs.add(batch | {"offset": offset, "count": 1, "transactional": False, "records": []})
+    until(lambda: offsets.poll(logs) or offsets.group, WAIT_S, "the offsets are found to be hidden")
+    assert end > 0 and (app.group, app.resume) == ("g", "checkpoints")

@@ -11,8 +11,9 @@ from ordeal.errors import OrdealError
 from ordeal.kafka import admin
 from ordeal.kafka.codec import Values
 
-LAG_S = 10  # in which a commit must show in the log that is being followed
+LAG_S = 10  # in which a broker must write a commit that it has reported to its log
 QUERY_EVERY_S = 2
+LATEST = -1  # as a timestamp of ListOffsets
 
 
 class Reported(NamedTuple):
@@ -30,6 +31,7 @@ class HiddenOffsets:
         self.group = ""  # the one whose offsets are hidden
         self._reported: list[Reported] = []
         self._queried_at = 0.0
+        self._ends: dict[Partition, int] | None = None  # of __consumer_offsets, when it must have had the reported offsets
 
     @property
     def reason(self) -> str:
@@ -40,9 +42,14 @@ class HiddenOffsets:
         """Call it repeatedly during the warm-up. If the offsets are hidden, the trial follows the outputs, as it does for checkpoints."""
         if self._app.is_without_offsets or any(commit.of[0] in self._topics for commit in logs.commits):
             return
-        if time.monotonic() - self._queried_at > (LAG_S if self._reported else QUERY_EVERY_S):
-            self.compare(logs)
+        waited_s = time.monotonic() - self._queried_at
+        if not self._reported and waited_s > QUERY_EVERY_S:
             self.query()
+        elif self._reported and self._ends is None and waited_s > LAG_S:
+            self._ends, self._queried_at = self._end_offsets(), time.monotonic()
+        # On a busy machine, the followed logs can be far behind. An offset is missing only if they were read to their ends.
+        if self._ends is not None and all(logs.positions[at] >= end for at, end in self._ends.items()):
+            self.compare(logs)
         if self.group:
             self._app.resume, self._app.group = "checkpoints", self._app.group or self.group
 
@@ -61,9 +68,29 @@ class HiddenOffsets:
     def _call(self, at: admin.Endpoint, api: str, version: int, request: Values) -> Values:
         return admin.call(at, api, version, request, admin.HEALTH_S, self._dial())
 
+    def _brokers(self) -> dict[int, admin.Endpoint]:
+        return admin.discover_brokers(admin.endpoints(self._bootstrap), self._dial(), admin.HEALTH_S)
+
+    def _end_offsets(self) -> dict[Partition, int] | None:
+        """Returns None unless every partition has a leader that reports its end. A broker without the topic has no partitions."""
+        ends: dict[Partition, int] = {}
+        partitions: set[Partition] = set()
+        try:
+            for node, at in self._brokers().items():
+                topics = self._call(at, "Metadata", 1, {"Topics": None})["Topics"]  # a named topic might be created
+                rows = [row for topic in topics if topic["Name"] == OFFSETS for row in topic["Partitions"]]
+                partitions |= {(OFFSETS, row["PartitionIndex"]) for row in rows}
+                if led := [{"PartitionIndex": row["PartitionIndex"], "Timestamp": LATEST} for row in rows if row["LeaderId"] == node]:
+                    listed = self._call(at, "ListOffsets", 1, {"ReplicaId": -1, "Topics": [{"Name": OFFSETS, "Partitions": led}]})
+                    rows = [row for topic in listed["Topics"] for row in topic["Partitions"] if not row["ErrorCode"]]
+                    ends |= {(OFFSETS, row["PartitionIndex"]): row["Offset"] for row in rows}
+        except OrdealError:  # the next attempt follows after LAG_S
+            return None
+        return ends if ends.keys() == partitions else None
+
     def _offsets(self) -> Iterator[Reported]:
         """A broker lists the groups that it coordinates."""
-        for at in admin.discover_brokers(admin.endpoints(self._bootstrap), self._dial(), admin.HEALTH_S).values():
+        for at in self._brokers().values():
             for name in (group["GroupId"] for group in self._call(at, "ListGroups", 1, {})["Groups"]):
                 for topic in self._call(at, "OffsetFetch", 3, {"GroupId": name, "Topics": None})["Topics"]:
                     rows = (row for row in topic["Partitions"] if topic["Name"] in self._topics and row["CommittedOffset"] >= 0)
