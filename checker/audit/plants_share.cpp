@@ -5,6 +5,7 @@
 #include "broker/base/check.h"
 #include "checker/audit/plants.h"
 #include "checker/evidence/evidence.h"
+#include "checker/properties/checks/share_locks.h"
 #include "checker/properties/checks/starvation.h"
 #include "checker/properties/checks/unseen_deliveries.h"
 #include "workloads/history/shares.h"
@@ -86,16 +87,24 @@ bool polled_afterwards(const Acquisition& first, const Acquisition& other) {
   return other.polled_ns > first.ack_done_ns;
 }
 
-// Another member is waiting in a poll while the first holds the lock, and receives the record at once.
-// Only locks that cannot have expired are used, with a tenth of their duration to spare.
+// Another member is waiting in a poll while the first provably holds the lock, and receives the record at once.
 Plants lock_twice(const Recorded& run) {
-  const auto held = deliveries(run, [](const Acquisition& one, const ShareHistory&) { return one.session_open; });
-  const std::uint64_t lock_ns = held.empty() ? 0 : held.front().queue->lock_ns / 10 * 9;
-  const auto waits = [&](const Acquisition& first, const Acquisition& other) {
-    return other.process != first.process && other.session_open && other.received_ns > first.received_ns &&
-           std::max(first.received_ns + 1, other.polled_ns) < std::min(first.ack_sent_ns, first.requested_ns + lock_ns);
-  };
-  return at_sites(paired(held, waits), [&run](Draft& draft, const Deliveries& site) {
+  const Evidence evidence(run.context);
+  std::vector<Deliveries> sites;
+  for (std::size_t object = 0; object < run.journal.queues.size(); ++object) {
+    for (const ShareHistory& queue : run.journal.queues[object]) {
+      const ShareLocks locks(run.index.partitions[object], queue, by_time(queue), evidence);
+      for (const Lock& lock : locks.all()) {
+        if (!locks.is_exclusive(lock)) continue;
+        const auto near = locks.deliveries_near(lock);
+        const auto waiting = std::ranges::find_if(near, [&](const Acquisition* other) {
+          return other->process != lock.of->process && other->session_open && lock.overlaps_poll_of(*other);
+        });
+        if (waiting != near.end()) sites.push_back({static_cast<std::uint16_t>(object), &queue, lock.of, *waiting});
+      }
+    }
+  }
+  return at_sites(sites, [&run](Draft& draft, const Deliveries& site) {
     deliver_again(run, draft, site);
     draft.at(site.other->acquired).time_ns = std::max(site.first->received_ns + 1, site.other->polled_ns);
   });

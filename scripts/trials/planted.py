@@ -31,15 +31,16 @@ def detected_in(run: Path, *options: str) -> set[str]:
     return {name for name, row in json.loads(done.stdout).items() if row["result"] == "detected"}
 
 
-def audit_trial(runs: Path, workload: str, client: str, *options: str) -> None:
-    """Runs a short trial with the default settings, and audits its verdict."""
+def audit_trial(runs: Path, workload: str, client: str, *options: str, plan: str = "") -> None:
+    """Runs a short trial and audits its verdict. Without a plan, it has the default one."""
     if workload == "share" and client != "native":  # a prefetching client's locks are checked only between faults
         (runs / "plan.yaml").write_text(TWO_FAULTS)
-        # A first delivery proves a lock only if the record is new, so the consumers must catch up before the first fault.
-        options = (*options, "--plan", str(runs / "plan.yaml"), "--rate", "200")
+        plan = str(runs / "plan.yaml")
+    if plan:
+        options = (*options, "--plan", plan)
     wanted = ",".join(sorted(CHECKED[workload]))
     done = ordeal(runs, "run", "--workload", workload, "--client", client, *UNTIL_CHECKED, wanted, "--rate", "1000", *options)
     assert done.returncode == 0, told(done)
-    # A fault can end the locks of a prefetching client unnoticed, so most of their sites are within an allowance.
+    # Under faults, most of a prefetching client's sites can be within an allowance.
     for name in CHECKED[workload] - detected_in(runs / "latest"):
         assert detected_in(runs / "latest", "--property", name, "--plants", "50") == {name}

@@ -1,13 +1,10 @@
 // Checks share groups record by record. docs/broker/share-groups.md explains each check and why it is sound.
-//
-// A delivery proves that its record was acquired within an interval, and a response to an acknowledgement proves that
-// the session was still open. Nothing else is assumed, because a lock ends unobserved when it expires, its connection
-// closes or its leader changes.
 #include <algorithm>
 #include <span>
 
 #include "checker/properties/checks/checks.h"
 #include "checker/properties/checks/checks_groups.h"
+#include "checker/properties/checks/share_locks.h"
 #include "checker/properties/checks/starvation.h"
 #include "checker/properties/checks/unseen_deliveries.h"
 #include "workloads/history/shares.h"
@@ -20,36 +17,21 @@ constexpr std::uint64_t kIdleFor = 15'000'000'000;     // a healed cluster deliv
 static_assert(Duration(kIdleFor) < history::kShareDrainWait,
               "the drain must outlast the wait that proves a stuck lock");
 
-// A delivery, and the earliest time at which its lock can have expired.
-struct Lock {
-  const Acquisition* of = nullptr;
-  std::uint64_t expires_ns = 0;
-  bool drifts = false;  // so it can have expired at any time
-
-  // The member held the record until then at least, if its session and its leader lasted.
-  [[nodiscard]] std::uint64_t held_until() const { return std::min(of->ack_sent_ns, expires_ns); }
-  // The acknowledgement was confirmed before the lock can have expired.
-  [[nodiscard]] bool confirmed_in_time() const {
-    return of->ack_state == Sent::ok && of->ack_done_ns < expires_ns && !drifts;
-  }
-};
-
 class ShareGroupCheck {
  public:
   ShareGroupCheck(Scope& scope, std::uint16_t object, const ShareHistory& queue)
       : scope_(&scope),
         object_(object),
         queue_(&queue),
-        epochs_(scope.evidence.reigns(scope.index.partitions[object].name)),
-        doubt_(scope.evidence.leader_doubt(scope.index.partitions[object].name)),
         by_time_(by_time(queue)),
-        unseen_(queue, by_time_, scope.evidence, epochs_) {}
+        locks_(scope.index.partitions[object], queue, by_time_, scope.evidence),
+        unseen_(queue, by_time_, scope.evidence, scope.evidence.reigns(scope.index.partitions[object].name)) {}
 
   void run() {
     const std::span<const Acquisition> all = queue_->acquisitions;
     for (auto first = all.begin(); first != all.end();) {
       const auto behind = std::ranges::upper_bound(first, all.end(), first->offset, {}, &Acquisition::offset);
-      deliveries({first, behind});
+      deliveries(locks_.all().subspan(first - all.begin(), behind - first));
       first = behind;
     }
     order();
@@ -90,63 +72,6 @@ class ShareGroupCheck {
     return scope_->evidence.troubled_between(from_ns, to_ns);
   }
 
-  [[nodiscard]] bool clock_drifts(std::uint64_t from_ns, std::uint64_t to_ns) const {
-    return std::ranges::any_of(scope_->evidence.faults(), [&](const FaultSpan& fault) {
-      return fault.overlaps(from_ns, to_ns) && fault.kind == "clock.drift";
-    });
-  }
-
-  [[nodiscard]] bool epoch_may_change(std::uint64_t from_ns, std::uint64_t to_ns) const {
-    if (epochs_.empty()) return troubled(from_ns, to_ns);
-    return std::ranges::any_of(epochs_.subspan(1), [&](const Reign& epoch) {
-      return epoch.not_before_ns <= to_ns && epoch.from_ns >= from_ns;
-    });
-  }
-
-  // Whether a leader that was deposed by `deposed_by_ns` may still have served clients at `at_ns` or later.
-  [[nodiscard]] bool in_doubt(std::uint64_t at_ns, std::uint64_t deposed_by_ns) const {
-    return std::ranges::any_of(
-        doubt_, [&](const Evidence::Span& span) { return span.from_ns <= deposed_by_ns && span.to_ns >= at_ns; });
-  }
-
-  // The leader epoch that wrote the record lasted until then. Earlier leaders do not have the record, so every delivery
-  // of it up to then came from that epoch, even if the client does not report the broker.
-  [[nodiscard]] bool writer_leads(const Acquisition& one, std::uint64_t until_ns) const {
-    return !epochs_.empty() && one.written_in != kNoEpoch && std::ranges::none_of(epochs_, [&](const Reign& epoch) {
-      return epoch.epoch > one.written_in && epoch.not_before_ns <= until_ns;
-    });
-  }
-
-  // Both deliveries of a record came from one broker in one leader epoch, which lasted until then.
-  [[nodiscard]] bool one_leader(const Acquisition& one, const Acquisition& other, std::uint64_t until_ns) const {
-    if (one.node != other.node) return false;
-    if (one.node == kNoNode && writer_leads(one, until_ns)) return true;
-    const std::uint64_t from_ns = std::min(one.requested_ns, other.requested_ns);
-    if (epoch_may_change(from_ns, until_ns)) return false;
-    return one.node != kNoNode || (!troubled(from_ns, until_ns) && !in_doubt(from_ns, until_ns));
-  }
-
-  // Up to then the locks of both deliveries can have ended only by an acknowledgement or a timeout. A client that does
-  // not report single fetches replaces a lost session silently, so for such a client no fault may have been active.
-  [[nodiscard]] bool undisturbed(const Acquisition& one, const Acquisition& other, std::uint64_t until_ns) const {
-    return one_leader(one, other, until_ns) &&
-           (one.node != kNoNode || !troubled(std::min(one.requested_ns, other.requested_ns), until_ns));
-  }
-
-  // Whether `later` may come from an earlier leader epoch than the one that confirmed the acknowledgement of `acked`.
-  [[nodiscard]] bool may_be_deposed(const Acquisition& acked, const Acquisition& later) const {
-    if (acked.node != kNoNode ? acked.node == later.node : writer_leads(acked, acked.ack_done_ns)) return false;
-    LeaderEpoch highest = kNoEpoch;
-    LeaderEpoch lowest = kNoEpoch;
-    for (const Reign& epoch : epochs_) {
-      if (epoch.leader == acked.node && epoch.not_before_ns <= acked.ack_done_ns) highest = epoch.epoch;
-      if (epoch.leader == later.node && (lowest == kNoEpoch || epoch.from_ns <= later.requested_ns))
-        lowest = epoch.epoch;
-    }
-    return highest == kNoEpoch || lowest == kNoEpoch ? in_doubt(later.requested_ns, acked.ack_done_ns)
-                                                     : lowest < highest;
-  }
-
   // The acknowledgement had no effect. Under faults a client may retry one that took effect and report the rejection of
   // the retry, so the error code alone proves nothing then.
   [[nodiscard]] bool refused(const Acquisition& one) const {
@@ -156,26 +81,6 @@ class ShareGroupCheck {
 
   // The member let the lock expire.
   [[nodiscard]] bool silent(const Acquisition& one) const { return !one.outcome || refused(one); }
-
-  // The locks of one record's deliveries. A delivery that follows a release was acquired after that release was
-  // requested. A tenth of the lock duration allows for clocks that run at different rates. A drift fault can
-  // exceed that.
-  [[nodiscard]] std::vector<Lock> locks_of(std::span<const Acquisition> all) const {
-    std::vector<Lock> locks;
-    for (const Acquisition& one : all) {
-      std::uint64_t since_ns = one.requested_ns;
-      if (!locks.empty() && locks.back().confirmed_in_time()) {
-        const Acquisition& before = *locks.back().of;
-        if (before.outcome == history::Outcome::release && before.count + 1 == one.count &&
-            before.ack_sent_ns <= one.received_ns &&
-            undisturbed(before, one, std::max(before.ack_done_ns, one.received_ns)))
-          since_ns = std::max(since_ns, before.ack_sent_ns);
-      }
-      const bool drifts = clock_drifts(since_ns, since_ns + queue_->lock_ns);
-      locks.push_back({&one, since_ns + queue_->lock_ns / 10 * 9, drifts});
-    }
-    return locks;
-  }
 
   void check_overlap(const Lock& earlier, const Lock& later) {
     const Acquisition& first = *earlier.of;
@@ -188,8 +93,8 @@ class ShareGroupCheck {
     if (first.count != second.count && !overlap) return;
     const std::uint64_t until_ns = std::max(first.ack_done_ns, second.ack_done_ns);
     const bool lasted = first.count == second.count
-                            ? one_leader(first, second, until_ns)
-                            : undisturbed(first, second, until_ns) && !earlier.drifts && !later.drifts;
+                            ? locks_.one_leader(first, second, until_ns)
+                            : locks_.undisturbed(first, second, until_ns) && !earlier.drifts && !later.drifts;
     const Symptom doubt = first.node != second.node ? Symptom::outdated : Symptom::interrupted_lock;
     scope_->findings.add(about(&kDoubleLock, {&first, &second}, lasted ? Symptom::plain : doubt));
   }
@@ -197,23 +102,13 @@ class ShareGroupCheck {
   // A double lock could have been seen only where another member consumed the partition at about the same time.
   // With a prefetching client, that member must have been undisturbed too, and in a poll while the lock was held.
   void count_contended() {
-    std::vector<const Acquisition*> calm = by_time_;
-    std::erase_if(calm, [this](const Acquisition* one) { return one->node == kNoNode && !in_calm_session(*one); });
-    const auto contended = [&](const Lock& lock) {
-      const Acquisition* one = lock.of;
-      const auto from = std::ranges::lower_bound(calm, one->received_ns - std::min(one->received_ns, queue_->lock_ns),
-                                                 {}, &Acquisition::received_ns);
-      const auto to = std::ranges::upper_bound(calm, one->ack_done_ns + queue_->lock_ns, {}, &Acquisition::received_ns);
-      return std::any_of(from, to, [&](const Acquisition* other) {
-        const bool polling = other->polled_ns < lock.held_until() && other->received_ns > one->received_ns;
-        return other->process != one->process && (polling || other->node != kNoNode);
-      });
+    const auto contended = [this](const Lock& lock) {
+      return locks_.is_exclusive(lock) &&
+             std::ranges::any_of(locks_.deliveries_near(lock), [&](const Acquisition* other) {
+               return other->process != lock.of->process && (lock.overlaps_poll_of(*other) || other->node != kNoNode);
+             });
     };
-    if (std::ranges::any_of(exclusive_, contended)) scope_->findings.looked(&kDoubleLock);
-  }
-
-  [[nodiscard]] bool in_calm_session(const Acquisition& one) const {
-    return one.session_open && undisturbed(one, one, one.ack_done_ns);
+    if (std::ranges::any_of(locks_.all(), contended)) scope_->findings.looked(&kDoubleLock);
   }
 
   enum class Order : std::uint8_t { prefetched, unless_interrupted, after };
@@ -230,12 +125,12 @@ class ShareGroupCheck {
                                   : acked.ack_done_ns < later.polled_ns;
     const auto after_if = [](bool lasted) { return lasted ? Order::after : Order::unless_interrupted; };
     if (later.count > acked.count && polled_later)
-      return after_if(lock.confirmed_in_time() && undisturbed(acked, later, acked.ack_done_ns));
+      return after_if(lock.confirmed_in_time() && locks_.undisturbed(acked, later, acked.ack_done_ns));
     if (later.count != acked.count) return Order::prefetched;
-    if (polled_later) return after_if(one_leader(acked, later, acked.ack_done_ns));
+    if (polled_later) return after_if(locks_.one_leader(acked, later, acked.ack_done_ns));
     // The fetch that carries a release, or one that is already waiting, usually receives the record again.
     if (acked.settles() || !later.session_open || later.received_ns < acked.ack_sent_ns) return Order::prefetched;
-    return after_if(one_leader(acked, later, std::max(acked.ack_done_ns, later.received_ns)));
+    return after_if(locks_.one_leader(acked, later, std::max(acked.ack_done_ns, later.received_ns)));
   }
 
   // The acknowledgement of `lock` was confirmed; `later` is another delivery of its record.
@@ -243,9 +138,9 @@ class ShareGroupCheck {
     const Acquisition& acked = *lock.of;
     const Order found = order_of(lock, later);
     if (found == Order::prefetched || (!acked.settles() && later.count > acked.count)) return;
-    Symptom symptom = may_be_deposed(acked, later) ? Symptom::outdated : Symptom::plain;
+    Symptom symptom = locks_.may_be_deposed(acked, later) ? Symptom::outdated : Symptom::plain;
     if (found == Order::unless_interrupted ||
-        (!acked.settles() && epoch_may_change(acked.requested_ns, acked.ack_done_ns)))
+        (!acked.settles() && locks_.epoch_may_change(acked.requested_ns, acked.ack_done_ns)))
       symptom = Symptom::interrupted_lock;
     scope_->findings.add(
         about(acked.settles() ? &kDeliveredAfterAck : &kDeliveryCountRegression, {&acked, &later}, symptom));
@@ -264,7 +159,8 @@ class ShareGroupCheck {
     auto other = std::ranges::lower_bound(by_time_, due, {}, &Acquisition::received_ns);
     for (; other != by_time_.end() && (*other)->received_ns < next.requested_ns; ++other) {
       if ((*other)->requested_ns < due || (*other)->offset <= held.offset || (*other)->node != held.node) continue;
-      const bool calm = !troubled(held.received_ns, (*other)->received_ns) && one_leader(held, next, next.received_ns);
+      const bool calm =
+          !troubled(held.received_ns, (*other)->received_ns) && locks_.one_leader(held, next, next.received_ns);
       scope_->findings.add(
           about(&kLockNotReturned, {&held, *other, &next}, calm ? Symptom::plain : Symptom::interrupted_lock));
       return;
@@ -281,7 +177,7 @@ class ShareGroupCheck {
     const bool was_last = before != nullptr && before->count >= lowered.limit && before->count < one.count &&
                           before->requested_ns > lowered.confirmed_ns + kSettingLate &&
                           !troubled(before->requested_ns - kSettingLate, one.received_ns) &&
-                          one_leader(*before, one, one.received_ns);
+                          locks_.one_leader(*before, one, one.received_ns);
     Finding finding =
         was_last ? about(&kDeliveryLimit, {before, &one}) : about(&kDeliveryLimit, {&one}, Symptom::lowered_limit);
     finding.cite({lowered.confirmed});
@@ -293,19 +189,17 @@ class ShareGroupCheck {
   }
 
   // Counts the properties that a faulty broker could have been shown to violate with this delivery.
-  void count_opportunities(const Lock& lock) {
-    const Acquisition& one = *lock.of;
+  void count_opportunities(const Acquisition& one) {
     Findings& findings = scope_->findings;
     findings.looked(&kRedelivery);
-    if (one.received_ns < lock.held_until() && !lock.drifts && in_calm_session(one)) exclusive_.push_back(lock);
-    if (one.ack_state == Sent::ok && !may_be_deposed(one, one)) {
+    if (one.ack_state == Sent::ok && !locks_.may_be_deposed(one, one)) {
       if (one.settles())
         findings.looked(&kDeliveredAfterAck);
-      else if (!epoch_may_change(one.requested_ns, one.ack_done_ns))
+      else if (!locks_.epoch_may_change(one.requested_ns, one.ack_done_ns))
         findings.looked(&kDeliveryCountRegression);
     }
     if (one.count >= lowest_limit() && (!one.settles() || refused(one))) findings.looked(&kDeliveryLimit);
-    if (silent(one) && !epoch_may_change(one.requested_ns, due_ns(one)) && due_ns(one) < scope_->index.t1_ns &&
+    if (silent(one) && !locks_.epoch_may_change(one.requested_ns, due_ns(one)) && due_ns(one) < scope_->index.t1_ns &&
         stuck_lock_would_show(one))
       findings.looked(&kLockNotReturned);
   }
@@ -327,19 +221,18 @@ class ShareGroupCheck {
   }
 
   // Checks the deliveries of one record.
-  void deliveries(std::span<const Acquisition> all) {
-    const std::vector<Lock> locks = locks_of(all);
-    for (std::size_t i = 0; i < all.size(); ++i) {
-      const Acquisition& one = all[i];
-      count_opportunities(locks[i]);
-      beyond_limit(one, i == 0 ? nullptr : &all[i - 1]);
-      for (std::size_t j = i + 1; j < all.size(); ++j) {
+  void deliveries(std::span<const Lock> locks) {
+    for (std::size_t i = 0; i < locks.size(); ++i) {
+      const Acquisition& one = *locks[i].of;
+      count_opportunities(one);
+      beyond_limit(one, i == 0 ? nullptr : locks[i - 1].of);
+      for (std::size_t j = i + 1; j < locks.size(); ++j) {
         check_overlap(locks[i], locks[j]);
-        if (one.ack_state == Sent::ok) after_confirmation(locks[i], all[j]);
+        if (one.ack_state == Sent::ok) after_confirmation(locks[i], *locks[j].of);
       }
-      if (i + 1 == all.size()) continue;
-      returned_late(one, all[i + 1]);
-      if (one.ack_state != Sent::ok) scope_->findings.add(about(&kRedelivery, {&one, &all[i + 1]}));
+      if (i + 1 == locks.size()) continue;
+      returned_late(one, *locks[i + 1].of);
+      if (one.ack_state != Sent::ok) scope_->findings.add(about(&kRedelivery, {&one, locks[i + 1].of}));
     }
   }
 
@@ -463,13 +356,11 @@ class ShareGroupCheck {
   Scope* scope_;
   std::uint16_t object_;
   const ShareHistory* queue_;
-  std::span<const Reign> epochs_;
-  std::vector<Evidence::Span> doubt_;
   std::vector<const Acquisition*> by_time_;
+  ShareLocks locks_;
   UnseenDeliveries unseen_;
   std::uint64_t skips_considered_ = 0;
   bool skip_provable_ = false;
-  std::vector<Lock> exclusive_;  // those that their members provably held when they got the records
 };
 
 }  // namespace
