@@ -14,12 +14,14 @@ from ordeal import paths
 from ordeal.balance.cluster import BROKER
 from ordeal.errors import OrdealError
 from ordeal.kafka.admin import call
+from ordeal.locks import locked
 
 UNSUPPORTED_VERSION = 35
-# What Clang 22 needs to build each released commit.
-MORE_STEPS = "-fconstexpr-steps=100000000"  # with the headers of GCC 16, a table of CRC-32C exceeds the default
+UNOPTIMIZED = "-DCMAKE_BUILD_TYPE=None"  # the first release would optimize every source, and CI waits for its build
+# What Clang 22 needs to build the later releases.
+MORE_STEPS = "-DCMAKE_CXX_FLAGS=-fconstexpr-steps=100000000"  # with the headers of GCC 16, a table of CRC-32C exceeds the default
 ANY_LEVEL = "-Xclang=-fno-validate-pch"  # one precompiled header serves several optimization levels
-FLAGS = {"7ce1db7": "", "274856e6": MORE_STEPS, "5228d27d": MORE_STEPS, "ead52a54": f"{MORE_STEPS} {ANY_LEVEL}"}
+OPTIONS = {"7ce1db7": UNOPTIMIZED, "274856e6": MORE_STEPS, "5228d27d": MORE_STEPS, "ead52a54": f"{MORE_STEPS} {ANY_LEVEL}"}
 
 
 def joins(cluster):
@@ -37,20 +39,17 @@ def streams(cluster):
 
 
 def released_broker(commit):
-    """Builds the broker of the released commit from the history of this clone."""
-    tree = paths.BUILD / f"released-{commit}"
-    if not (tree / "CMakeLists.txt").exists():
-        archive = subprocess.run(["git", "archive", commit], cwd=ROOT, capture_output=True)
-        if archive.returncode:
-            pytest.skip(f"this clone has no commit {commit}")
-        tree.mkdir(parents=True, exist_ok=True)
-        subprocess.run(["tar", "-x", "-C", tree], input=archive.stdout, check=True)
+    """Builds the broker of the released commit from the history of this clone, in a directory that all clones share."""
+    archive = subprocess.run(["git", "archive", commit], cwd=ROOT, capture_output=True)
+    if archive.returncode:
+        pytest.skip(f"this clone has no commit {commit}")
     configure = ("--preset", "dev", "-DBUILD_TESTING=OFF")
     configure += ("-DCMAKE_C_COMPILER=clang-22", "-DCMAKE_CXX_COMPILER=clang++-22")  # these releases build only with Clang
-    configure += (f"-DCMAKE_CXX_FLAGS={FLAGS[commit]}",)
-    for arguments in (configure, ("--build", "build/dev", "-j2", "--target", "ordeal-broker")):
-        done = subprocess.run(["cmake", *arguments], cwd=tree, capture_output=True, text=True)
-        assert done.returncode == 0, done.stdout + done.stderr
+    with locked(tree := paths.cache_dir() / "released" / commit):
+        subprocess.run(["tar", "-x", "-C", tree], input=archive.stdout, check=True)  # the files keep their times, so nothing is rebuilt
+        for arguments in ((*configure, OPTIONS[commit]), ("--build", "build/dev", "-j2", "--target", "ordeal-broker")):
+            done = subprocess.run(["cmake", *arguments], cwd=tree, capture_output=True, text=True)
+            assert done.returncode == 0, done.stdout + done.stderr
     return tree / "build" / "dev" / "bin" / "ordeal-broker"
 
 
