@@ -125,6 +125,18 @@ def test_the_live_check_reports_only_a_lasting_violation_of_the_requested_guaran
     assert check.confirmed() == alarm
 
 
+@pytest.mark.parametrize(("late_outputs", "alarm"), [((2,), "1 input lost, seen after the step kill"), ((1, 2), ""), ((), "")])
+def test_the_live_check_reports_a_loss_that_only_the_outputs_after_the_recovery_prove(monkeypatch, late_outputs, alarm):
+    monkeypatch.setattr(live_check, "LAG_S", 0)
+    recording = Recording(3, promise="at-least-once")
+    recording.output(0)
+    recording.commit(3)
+    check = live_check.LiveCheck(recording.collector, recording.logs)
+    check.examine("kill")
+    recording.output(*late_outputs)
+    assert check.confirmed() == alarm
+
+
 @pytest.mark.parametrize(
     ("resume", "joins", "transactional", "has_alarm"),
     [("", False, True, False), ("offsets", False, True, True), ("", True, True, True), ("", False, False, True)],

@@ -3,7 +3,7 @@
 import time
 from dataclasses import replace
 
-from ordeal.app.checking import properties
+from ordeal.app.checking import checks, properties
 from ordeal.app.checking.properties import Property
 from ordeal.app.declared import guarantees
 from ordeal.app.logs import Logs
@@ -41,25 +41,24 @@ class LiveCheck:
         """Call it when the application has recovered from the step."""
         if self._suspected or not self._required or time.monotonic() < self._due:
             return
-        began_cpu_s, self._step = time.thread_time(), step
-        self._suspected, may_lag = self._anomalies()
+        self._step = step
+        self._suspected, may_lag = self._anomalies(with_uncertain=True)
         if self._suspected:
             self._due = time.monotonic() + (self._app.settle_s if may_lag else LAG_S)
-        else:
-            self._due = time.monotonic() + PAUSE_FACTOR * (time.thread_time() - began_cpu_s)
 
     def confirmed(self) -> str:
         """Describes a suspected anomaly that has lasted, or returns an empty string."""
         if not self._suspected or time.monotonic() < self._due:
             return ""
         suspected, self._suspected = self._suspected, {}
-        for of, inputs in self._anomalies()[0].items():
+        for of, inputs in self._anomalies(with_uncertain=False)[0].items():
             if lasting := inputs & suspected.get(of, set()):
                 return f"{count(len(lasting), of.unit)} {of.violation}, seen after the step {self._step}"
         return ""
 
-    def _anomalies(self) -> tuple[dict[Property, set[int]], bool]:
+    def _anomalies(self, with_uncertain: bool) -> tuple[dict[Property, set[int]], bool]:
         """Returns the affected inputs, and whether an output may follow the commit of its input by more than a moment."""
+        began_cpu_s = time.thread_time()
         try:
             records = self._collector.records(self._logs)
         except SinkFailed:  # its table may be locked
@@ -70,4 +69,9 @@ class LiveCheck:
         if properties.WITHOUT_COMMIT in checked and app_resumption.is_unclear(self._app, self._logs):
             checked.remove(properties.WITHOUT_COMMIT)  # it may resume from checkpoints, which is tested only after the steps
         found = {of: {one.subject for one in of.check(evidence)} for of in checked}
-        return {of: inputs for of, inputs in found.items() if inputs}, bool(evidence.stages or evidence.windows or evidence.totals)
+        may_lag = bool(evidence.stages or evidence.windows or evidence.totals)
+        # A loss becomes certain with the output of a later input, which may follow the commit that has ended the recovery.
+        if with_uncertain and not may_lag and properties.LOST in found:
+            found[properties.LOST] = {one.id for one, _, _ in checks.missing_outputs(evidence)}
+        self._due = time.monotonic() + PAUSE_FACTOR * (time.thread_time() - began_cpu_s)
+        return {of: inputs for of, inputs in found.items() if inputs}, may_lag
