@@ -20,6 +20,7 @@ from ordeal.kafka.security import LoginFailed
 TIMEOUT_S = 20  # longer than any pause, so that a request is almost never left in flight
 METADATA_AGE_S = 0.03  # threads that poll the same topic share one request in this time
 NO_TOPIC_ID = "A" * 22
+EARLIEST_LOCAL, EARLIEST, LATEST = -4, -2, -1  # as timestamps of ListOffsets
 # Later versions replace topic names by ids, batch their keys, or select version 2 of the transaction protocol.
 NEWEST = {"Produce": 11, "Fetch": 12, "OffsetCommit": 9, "OffsetFetch": 7, "FindCoordinator": 3, "AddPartitionsToTxn": 3, "EndTxn": 4,
           "TxnOffsetCommit": 4, "InitProducerId": 5, "LeaveGroup": 2, "ApiVersions": 3, "ListOffsets": 7, "DeleteTopics": 5}  # fmt: skip

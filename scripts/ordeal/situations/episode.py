@@ -7,7 +7,7 @@ import time
 from collections.abc import Mapping, Sequence
 
 from ordeal.kafka import admin
-from ordeal.kafka.client import Partition
+from ordeal.kafka.client import EARLIEST, EARLIEST_LOCAL, LATEST, Partition
 from ordeal.kafka.error_codes import Error, first_error
 from ordeal.kafka.routing import Coordinator
 from ordeal.situations import choices
@@ -31,7 +31,6 @@ TOPIC_SETTINGS = {
     "message.timestamp.type": "CreateTime",
 }
 TIERED = {"remote.storage.enable": "true", "local.retention.ms": 300, "local.retention.bytes": 1}
-EARLIEST_LOCAL, EARLIEST, LATEST = -4, -2, -1  # as timestamps of ListOffsets
 OFFLOAD_WAIT_S, OFFLOAD_POLL_S = 4, 0.5  # an offload takes several runs of the broker's periodic tasks
 TOPIC, GROUP = 2, 32  # as the types of configured resources
 SET, DELETE, APPEND, SUBTRACT = range(4)  # the operations of IncrementalAlterConfigs

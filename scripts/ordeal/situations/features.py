@@ -6,10 +6,11 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from typing import NamedTuple
 
+from ordeal.kafka.client import EARLIEST
 from ordeal.kafka.error_codes import RETRIABLE
 from ordeal.situations.clients.logs import Log, logs
 from ordeal.situations.cluster import Cluster, only
-from ordeal.situations.episode import EARLIEST, TOPIC, TOPIC_PREFIX, Episode
+from ordeal.situations.episode import TOPIC, TOPIC_PREFIX, Episode
 from ordeal.situations.journal import Journal
 from ordeal.situations.outcomes import NotReached, Unsupported, Violation
 from ordeal.situations.replies import Reply

@@ -1,13 +1,16 @@
 """The order in which sessions and transactions are ended early, and the states of injected errors, on the test broker."""
 
 import contextlib
+import math
 import socket
 import time
+from collections import defaultdict
 from types import SimpleNamespace
 
 import pytest
 from confluent_kafka import Consumer, Producer, TopicPartition
 from harness import until
+from proxy import Proxy
 
 from ordeal import Broker
 from ordeal.app.logs import OFFSETS, Logs
@@ -18,7 +21,8 @@ from ordeal.app.running.implied_states import ImpliedStates
 from ordeal.app.running.sent_timeouts import SentTimeouts
 from ordeal.app.running.timers import Timers
 from ordeal.app.running.wire import rules_of
-from ordeal.kafka import admin
+from ordeal.kafka import admin, codec
+from ordeal.kafka.error_codes import Error
 
 WAIT_S = 60
 
@@ -135,3 +139,46 @@ def test_offsets_are_hidden_only_if_the_followed_log_was_read_to_its_end(broker,
         logs.add(batch | {"offset": offset, "count": 1, "transactional": False, "records": []})
     until(lambda: offsets.poll(logs) or offsets.group, WAIT_S, "the offsets are found to be hidden")
     assert end > 0 and (app.group, app.resume) == ("g", "checkpoints")
+
+
+def hide_topic(response):
+    response["Topics"] = [topic for topic in response["Topics"] if topic["Name"] != OFFSETS]
+
+
+def hide_leader(response):
+    for topic in response["Topics"]:
+        topic["Partitions"][-1]["LeaderId"] = -1
+
+
+def refuse(response):
+    response["Topics"][0]["Partitions"][0]["ErrorCode"] = Error.NOT_LEADER_OR_FOLLOWER
+
+
+@pytest.mark.parametrize(
+    ("api", "change", "group"),
+    [("", None, "g"), ("Metadata", hide_topic, "g"), ("Metadata", hide_leader, ""), ("ListOffsets", refuse, ""), ("ListOffsets", None, "")],
+)
+def test_offsets_are_hidden_only_if_every_end_of_their_topic_is_known(broker, monkeypatch, api, change, group):
+    """Without a change, the connection is closed instead of a response."""
+
+    def respond(of, version, body):
+        if of.name != api or not change:
+            return None if of.name == api else body
+        change(response := codec.decode(of.response, version, body))
+        return codec.encode(of.response, version, response)
+
+    monkeypatch.setattr(hidden_offsets, "LAG_S", 0)
+    broker.coordinator("g")
+    with contextlib.closing(Consumer(broker.librdkafka_config | {"group.id": "g"})) as consumer:
+        consumer.commit(offsets=[TopicPartition("a", 0, 7)], asynchronous=False)
+    app = SimpleNamespace(inputs=[SimpleNamespace(topic="a")], is_without_offsets=False, resume="", group="")
+    read_to_end = SimpleNamespace(commits=[], positions=defaultdict(lambda: math.inf))
+    with contextlib.closing(Proxy(lambda: socket.create_connection(admin.endpoints(broker.bootstrap)[0]), respond)) as proxy:
+        offsets = HiddenOffsets(app, broker.bootstrap, lambda: lambda _, seconds: socket.create_connection(proxy.address, seconds))
+        offsets.query()
+        if group:
+            until(lambda: offsets.poll(read_to_end) or offsets.group, WAIT_S, "the offsets are found to be hidden")
+        offsets.poll(read_to_end)
+        assert offsets.group == group
+        offsets.compare(read_to_end)
+    assert offsets.group == "g"  # so the offset was reported

@@ -1,5 +1,6 @@
 """Detects a broker whose __consumer_offsets lacks the offsets that its coordinators report."""
 
+import contextlib
 import functools
 import time
 from collections.abc import Callable, Iterator
@@ -9,11 +10,10 @@ from ordeal.app.declared.declaration import App
 from ordeal.app.logs import OFFSETS, Logs, Partition
 from ordeal.errors import OrdealError
 from ordeal.kafka import admin
-from ordeal.kafka.codec import Values
+from ordeal.kafka.client import LATEST, Client
 
 LAG_S = 10  # in which a broker must write a commit that it has reported to its log
 QUERY_EVERY_S = 2
-LATEST = -1  # as a timestamp of ListOffsets
 
 
 class Reported(NamedTuple):
@@ -65,33 +65,38 @@ class HiddenOffsets:
         missing = set(self._reported).difference((commit.group, commit.of, commit.offset) for commit in logs.commits)
         self.group = self.group or min((one.group for one in missing), default="")
 
-    def _call(self, at: admin.Endpoint, api: str, version: int, request: Values) -> Values:
-        return admin.call(at, api, version, request, admin.HEALTH_S, self._dial())
-
-    def _brokers(self) -> dict[int, admin.Endpoint]:
-        return admin.discover_brokers(admin.endpoints(self._bootstrap), self._dial(), admin.HEALTH_S)
+    def _client(self) -> contextlib.closing[Client]:
+        brokers = admin.discover_brokers(admin.endpoints(self._bootstrap), self._dial(), admin.HEALTH_S)
+        return contextlib.closing(Client(brokers, self._dial(), admin.HEALTH_S))
 
     def _end_offsets(self) -> dict[Partition, int] | None:
-        """Returns None unless every partition has a leader that reports its end. A broker without the topic has no partitions."""
-        ends: dict[Partition, int] = {}
-        partitions: set[Partition] = set()
+        """Returns None unless every partition has a leader that reports its end. A cluster without the topic has no partitions."""
         try:
-            for node, at in self._brokers().items():
-                topics = self._call(at, "Metadata", 1, {"Topics": None})["Topics"]  # a named topic might be created
-                rows = [row for topic in topics if topic["Name"] == OFFSETS for row in topic["Partitions"]]
-                partitions |= {(OFFSETS, row["PartitionIndex"]) for row in rows}
-                if led := [{"PartitionIndex": row["PartitionIndex"], "Timestamp": LATEST} for row in rows if row["LeaderId"] == node]:
-                    listed = self._call(at, "ListOffsets", 1, {"ReplicaId": -1, "Topics": [{"Name": OFFSETS, "Partitions": led}]})
-                    rows = [row for topic in listed["Topics"] for row in topic["Partitions"] if not row["ErrorCode"]]
+            with self._client() as client:
+                if all(_lacks_offsets_topic(client, node) for node in client.nodes):
+                    return {}
+                client.negotiate()
+                ends: dict[Partition, int] = {}
+                for number, roles in (partitions := client.partitions(OFFSETS)).items():
+                    topics = [{"Name": OFFSETS, "Partitions": [{"PartitionIndex": number, "Timestamp": LATEST}]}]
+                    listed = client.call(roles.leader, "ListOffsets", {"ReplicaId": -1, "Topics": topics}, 1).get("Topics", ())
+                    rows = (row for topic in listed for row in topic["Partitions"] if not row["ErrorCode"])
                     ends |= {(OFFSETS, row["PartitionIndex"]): row["Offset"] for row in rows}
         except OrdealError:  # the next attempt follows after LAG_S
             return None
-        return ends if ends.keys() == partitions else None
+        return ends if len(ends) == len(partitions) > 0 else None
 
     def _offsets(self) -> Iterator[Reported]:
         """A broker lists the groups that it coordinates."""
-        for at in self._brokers().values():
-            for name in (group["GroupId"] for group in self._call(at, "ListGroups", 1, {})["Groups"]):
-                for topic in self._call(at, "OffsetFetch", 3, {"GroupId": name, "Topics": None})["Topics"]:
-                    rows = (row for row in topic["Partitions"] if topic["Name"] in self._topics and row["CommittedOffset"] >= 0)
-                    yield from (Reported(name, (topic["Name"], row["PartitionIndex"]), row["CommittedOffset"]) for row in rows)
+        with self._client() as client:
+            for node in client.nodes:
+                for name in (group["GroupId"] for group in client.call(node, "ListGroups", {}, 1).get("Groups", ())):
+                    for topic in client.call(node, "OffsetFetch", {"GroupId": name, "Topics": None}, 3).get("Topics", ()):
+                        rows = (row for row in topic["Partitions"] if topic["Name"] in self._topics and row["CommittedOffset"] >= 0)
+                        yield from (Reported(name, (topic["Name"], row["PartitionIndex"]), row["CommittedOffset"]) for row in rows)
+
+
+def _lacks_offsets_topic(client: Client, node: int) -> bool:
+    """Lists all topics, because a request that names one might create it."""
+    response = client.call(node, "Metadata", {"Topics": None}, 1)
+    return "Topics" in response and all(topic["Name"] != OFFSETS for topic in response["Topics"])

@@ -1,9 +1,10 @@
 """Retention, deletion and compaction."""
 
 from ordeal.defects.finding import Circumstance
+from ordeal.kafka.client import EARLIEST, LATEST
 from ordeal.situations.clients.logs import COMPACTED, Log, batch_of, delivered, keys_of, logs, offset_of
 from ordeal.situations.clients.producers import Producer, Transactional
-from ordeal.situations.episode import EARLIEST, LATEST, Episode
+from ordeal.situations.episode import Episode
 from ordeal.situations.episodes.table_rules import LOST, Scan, Write
 from ordeal.situations.episodes.tables import Table
 from ordeal.situations.outcomes import NotReached, reached_if, require

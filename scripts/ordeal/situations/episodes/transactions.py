@@ -6,10 +6,11 @@ import time
 from collections.abc import Mapping, Sequence
 
 from ordeal.defects.finding import Circumstance
+from ordeal.kafka.client import LATEST
 from ordeal.kafka.error_codes import Error
 from ordeal.situations.clients.logs import ABORT_MARKER, COMMIT_MARKER, Batch, Log, complete_batches, delivered, keys_of, logs, offset_of
 from ordeal.situations.clients.producers import Transactional
-from ordeal.situations.episode import LATEST, QUIET, Episode
+from ordeal.situations.episode import QUIET, Episode
 from ordeal.situations.outcomes import NotReached, Refused, Unsupported, reached_if, require
 
 DIRTY_READ = "aborted-transaction-read"

@@ -7,8 +7,7 @@ import time
 from collections.abc import Callable, Iterable, Mapping
 
 from ordeal.kafka import codec
-from ordeal.kafka.client import Roles
-from ordeal.situations.episode import LATEST
+from ordeal.kafka.client import LATEST, Roles
 from ordeal.situations.outcomes import NotReached
 from ordeal.situations.replication.eligibility import Listing
 from ordeal.situations.replication.walk import DEBUGGING_REPLICA, TICK_S, Subject, Walk

@@ -15,12 +15,12 @@ from pathlib import Path
 from typing import Any, Literal
 
 from ordeal.defects.finding import Finding
-from ordeal.kafka.client import Partition
+from ordeal.kafka.client import LATEST, Partition
 from ordeal.kafka.error_codes import Error, first_error, name_of
 from ordeal.situations import choices
 from ordeal.situations.clients.logs import FOLLOWER_FETCH, Batch, keys_of
 from ordeal.situations.clients.producers import Producer
-from ordeal.situations.episode import LATEST, Episode
+from ordeal.situations.episode import Episode
 from ordeal.situations.journal import Journal
 from ordeal.situations.outcomes import NotReached, Violation
 from ordeal.situations.replication import checks, observations

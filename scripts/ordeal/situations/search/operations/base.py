@@ -5,12 +5,12 @@ import random
 from collections.abc import Mapping, Sequence
 from typing import ClassVar
 
-from ordeal.kafka.client import Partition
+from ordeal.kafka.client import LATEST, Partition
 from ordeal.kafka.routing import GROUP_KEY, SHARE_STATE_KEY, TRANSACTION_KEY, Coordinator
 from ordeal.situations.clients.groups import PARTITIONS, Group
 from ordeal.situations.clients.logs import COMPACTED
 from ordeal.situations.cluster import Cluster, only
-from ordeal.situations.episode import GROUP, LATEST, TOPIC_PREFIX, Episode
+from ordeal.situations.episode import GROUP, TOPIC_PREFIX, Episode
 from ordeal.situations.outcomes import NotReached
 from ordeal.situations.search.run import Run
 

@@ -10,13 +10,12 @@ from typing import Any, ClassVar
 
 from ordeal.defects.finding import Circumstance
 from ordeal.kafka import batches
-from ordeal.kafka.client import Partition
+from ordeal.kafka.client import EARLIEST, LATEST, Partition
 from ordeal.kafka.error_codes import Error
 from ordeal.situations import disturbances
 from ordeal.situations.clients.logs import FILLER, Batch, batch_of, complete_batches, offset_of
 from ordeal.situations.clients.producers import Producer
 from ordeal.situations.cluster import only
-from ordeal.situations.episode import EARLIEST, LATEST
 from ordeal.situations.outcomes import NotReached
 from ordeal.situations.replies import Reply
 from ordeal.situations.search.operations.base import Clients
