@@ -11,6 +11,12 @@ for folder in (HERE.parent, HERE):
         sys.path.insert(0, str(folder))
 
 
+@pytest.fixture(autouse=True)
+def own_directory(tmp_path_factory, monkeypatch):
+    """A trial takes a file that changes in its working directory for the application's state, and tests change files in the clone."""
+    monkeypatch.chdir(tmp_path_factory.mktemp("cwd"))
+
+
 @pytest.fixture
 def built(monkeypatch):
     """Makes `ordeal.Broker` use the programs that are built, without checking whether they are current."""

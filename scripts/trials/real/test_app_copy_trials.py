@@ -25,12 +25,6 @@ case "$ORDEAL_STATE_DIR" in
 esac"""
 
 
-@pytest.fixture(autouse=True)
-def own_directory(tmp_path_factory, monkeypatch):
-    """A file that changes in the working directory is a sign of shared state, and the test runner writes its results into the clone."""
-    monkeypatch.chdir(tmp_path_factory.mktemp("cwd"))
-
-
 def arguments(first, in_copy, steps=STEPS):
     app = WAITS_FOR_COPY.replace("{first}", first).replace("{in_copy}", in_copy)
     return "run", "--app", app, "--promise", "at-least-once", "--app-steps", steps, "--app-set", "copies=2"

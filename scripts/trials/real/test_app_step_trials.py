@@ -90,8 +90,7 @@ def test_a_commit_after_a_rejected_write_is_found_with_its_step_and_its_cause(tm
 
 
 @pytest.mark.long
-def test_a_suspected_cause_is_confirmed_by_its_step_alone_and_survives_another_check(tmp_path, monkeypatch):
-    monkeypatch.chdir(tmp_path)  # a file that another test changes in the working directory would prevent the repetition
+def test_a_suspected_cause_is_confirmed_by_its_step_alone_and_survives_another_check(tmp_path):
     command = apps.changed(tmp_path, "loop.py", *SKIPPING)
     output = run(tmp_path, 1, command=command, steps=["Produce:lost-response", "OffsetFetch:permanent-error"])
     assert "this step led to the same violation" in output and "instead of at the committed offset" in output
