@@ -15,7 +15,7 @@ PACKAGE = ROOT / "scripts" / "ordeal"
 # A part (a subpackage or a top-level module) may import the parts of earlier layers, and no other part of its own layer.
 LAYERS = (
     "_moved errors printable capacity locks pace tail repeated_options unquoted_commands verdict_document",
-    "paths arguments confinement kafka tokens",
+    "paths ports arguments confinement kafka tokens",
     "brief_help terminal checkout facts runs reports credentials",
     "toolchain testbed cli interception",
     "config defects throwaway balance lint __main__",

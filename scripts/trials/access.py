@@ -1,7 +1,6 @@
 """The requests with which tests set and probe a broker's access restrictions."""
 
 import contextlib
-import socket
 
 from ordeal import OrdealError
 from ordeal.kafka import admin
@@ -10,11 +9,6 @@ from ordeal.kafka.security import AUTHORIZER, ClientSecurity
 ACLS = {"authorizer.class.name": AUTHORIZER, "super.users": "User:ANONYMOUS"}
 PLAINTEXT = ClientSecurity()
 DENY, GROUP, CLUSTER, TOPIC_AUTHORIZATION_FAILED = 2, 3, 4, 29
-
-
-def free_ports(count):
-    with contextlib.ExitStack() as held:
-        return sorted(held.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1] for _ in range(count))
 
 
 def is_served(at, client=PLAINTEXT):

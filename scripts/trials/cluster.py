@@ -1,23 +1,13 @@
 """Brokers on 127.0.0.1 for tests that need a cluster and no faults: their own folder, free ports, orderly end; and a certain one, when
 the tests are interrupted."""
 
-import socket
 import subprocess
 from pathlib import Path
 
 from harness import until
 
 from ordeal import paths
-
-
-def free_ports(count: int) -> list[int]:
-    sockets = [socket.socket() for _ in range(count)]
-    for s in sockets:
-        s.bind(("127.0.0.1", 0))
-    ports = [s.getsockname()[1] for s in sockets]
-    for s in sockets:
-        s.close()
-    return ports
+from ordeal.ports import free_ports
 
 
 class Cluster:

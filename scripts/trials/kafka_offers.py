@@ -1,7 +1,6 @@
 """Records which API versions and features each release of Apache Kafka offers. Run it to print broker/server/kafka_releases.inc."""
 
 import contextlib
-import socket
 import subprocess
 import sys
 import tempfile
@@ -11,6 +10,7 @@ from harness import until
 
 from ordeal.errors import OrdealError
 from ordeal.kafka import admin, schema
+from ordeal.ports import free_ports
 from ordeal.targets import kafka
 from ordeal.targets.kafka import kafka_files
 from ordeal.terminal import Terminal
@@ -22,15 +22,11 @@ HEADER = """\
 // A row has the newest version of each API key, or -1, and each feature's supported range and finalized level."""
 
 
-def free_port():
-    with socket.create_server(("127.0.0.1", 0)) as probe:
-        return probe.getsockname()[1]
-
-
 @contextlib.contextmanager
 def started(version, directory):
     """Yields the address of one broker. It uses ZooKeeper only in 2.8, whose KRaft mode has no transactions."""
-    files, at, other = kafka_files.load(None, version, None, Terminal(sys.stderr)), ("127.0.0.1", free_port()), free_port()
+    port, other = free_ports(2)
+    files, at = kafka_files.load(None, version, None, Terminal(sys.stderr)), ("127.0.0.1", port)
     settings = [f"log.dirs={directory / 'data'}", f"listeners=PLAINTEXT://{admin.address_text(at)}"]
     java, file = [files.java, *kafka.JVM, "-cp", files.classpath], directory / "server.properties"
     commands = [[*java, "kafka.Kafka", file]]

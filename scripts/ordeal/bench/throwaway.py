@@ -5,7 +5,6 @@ import json
 import os
 import re
 import shutil
-import socket
 import statistics
 import subprocess
 import sys
@@ -19,6 +18,7 @@ from ordeal import api, paths
 from ordeal.bench import abilities, readiness, warm_up
 from ordeal.errors import OrdealError
 from ordeal.kafka import admin
+from ordeal.ports import free_ports
 from ordeal.targets import kafka
 from ordeal.targets.kafka import kafka_files
 from ordeal.terminal import Terminal
@@ -89,7 +89,7 @@ def _candidates(venv: Path, site: Path, terminal: Terminal) -> list[Candidate]:
     shared = [f"-XX:SharedArchiveFile={apache.archive}"] if kafka_files.ensure_archive(apache, terminal) else []
 
     def kafka_command(directory: Path, port: int) -> Command:
-        file, controller = directory / "server.properties", f"127.0.0.1:{_free_port()}"
+        file, controller = directory / "server.properties", f"127.0.0.1:{free_ports(1)[0]}"
         ones = ("node.id", "offsets.topic.replication.factor", "offsets.topic.num.partitions", "transaction.state.log.replication.factor",
                 "transaction.state.log.min.isr")  # fmt: skip
         file.write_text(
@@ -168,7 +168,7 @@ def _measure_warm(port: int, load: Path, megabytes: int) -> Measurements:
 def _running(candidate: Candidate, directory: Path) -> Iterator[tuple[int, int, float]]:
     """Yields the process id, the port, and the seconds until Metadata first returned a broker."""
     directory.mkdir()
-    port = _free_port()
+    port = free_ports(1)[0]
     command = candidate.command(directory, port)
     _serves(port)  # loads the message schemas outside the measurement
     began = time.monotonic()
@@ -215,11 +215,6 @@ def _resident_mb(pid: int) -> float:
             if found := re.search(rf"^P?Pid:\s+{pid}$.*^VmRSS:\s+(\d+)", status.read_text(), re.MULTILINE | re.DOTALL):
                 family += int(found[1])
     return family * 1024 / 1e6
-
-
-def _free_port() -> int:
-    with socket.create_server(("127.0.0.1", 0)) as sock:
-        return int(sock.getsockname()[1])
 
 
 def _run(command: Command, limit_s: float = LOAD_S) -> str:

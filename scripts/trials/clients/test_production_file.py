@@ -4,10 +4,10 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from cluster import free_ports
 from harness import ROOT, until
 
 from ordeal import paths
+from ordeal.ports import free_ports
 
 FILE = ROOT / "broker" / "base" / "testdata" / "production.properties"
 

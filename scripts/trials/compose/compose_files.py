@@ -3,7 +3,8 @@
 import json
 
 import kafka_image
-from cluster import free_ports
+
+from ordeal.ports import free_ports
 
 
 def written(directory, services, name="compose.yaml", **fields):

@@ -11,12 +11,12 @@ from pathlib import Path
 import apps
 import junit
 import pytest
-from cluster import free_ports
 from engine import Engine, serving
 from harness import ROOT, told, until
 
 from ordeal.bench import abilities
 from ordeal.kafka import admin
+from ordeal.ports import free_ports
 from ordeal.targets.kafka.maven import PLUGIN
 
 pytestmark = pytest.mark.long

@@ -7,13 +7,14 @@ import subprocess
 import time
 
 import pytest
-from access import ACLS, acl, alter, free_ports, is_served, may_create_topic
+from access import ACLS, acl, alter, is_served, may_create_topic
 from harness import until
 from pki import Authority, Issuer, openssl
 from user_clusters import CLUSTER_ID, kafka
 
 from ordeal import paths
 from ordeal.kafka.security import OAUTH, OAUTH_CLASSES, ClientSecurity, jaas_entry
+from ordeal.ports import free_ports
 from ordeal.targets.kafka import kafka_files
 
 PROTOCOLS = {

@@ -7,7 +7,7 @@ import subprocess
 from dataclasses import replace
 
 import pytest
-from access import ACLS, CLUSTER, DENY, GROUP, acl, alter, free_ports, is_served, may_create_topic
+from access import ACLS, CLUSTER, DENY, GROUP, acl, alter, is_served, may_create_topic
 from harness import until
 from pki import Authority, Issuer
 
@@ -15,6 +15,7 @@ from ordeal import Broker, OrdealError, paths
 from ordeal.kafka import admin
 from ordeal.kafka.connection import Connection
 from ordeal.kafka.security import OAUTH, ClientSecurity, _authenticate, _exchange
+from ordeal.ports import free_ports
 from ordeal.throwaway.container import broker_of
 
 pytestmark = pytest.mark.usefixtures("built")

@@ -22,6 +22,7 @@ from ordeal import Broker, OrdealError, paths
 from ordeal.kafka import admin
 from ordeal.kafka.connection import Connection
 from ordeal.kafka.security import AUTHORIZER, ClientSecurity, _authenticate, _exchange
+from ordeal.ports import free_ports
 from ordeal.throwaway.container import broker_of
 
 JWKS = "sasl.oauthbearer.jwks.endpoint.url"
@@ -181,8 +182,7 @@ def test_a_key_set_is_downloaded_again_for_an_unknown_key(tmp_path):
 
 
 def test_the_image_serves_several_listeners_with_their_own_protocols():
-    with socket.create_server(("127.0.0.1", 0)) as one, socket.create_server(("127.0.0.1", 0)) as other:
-        first, second = sorted(sock.getsockname()[1] for sock in (one, other))
+    first, second = free_ports(2)
     variables = {
         "KAFKA_LISTENERS": f"PLAINTEXT://:{first},TC-0://:{second}",
         "KAFKA_ADVERTISED_LISTENERS": f"PLAINTEXT://127.0.0.1:{first},TC-0://kafka:19092",

@@ -8,12 +8,13 @@ import sys
 import time
 
 import pytest
-from cluster import Cluster, free_ports
+from cluster import Cluster
 from harness import UNTIL_CHECKED, ordeal, row, told, until, verdict
 from proxy import APIS, Proxy
 
 from ordeal.commands.conform import UNSUPPORTED_VERSION
 from ordeal.kafka import codec
+from ordeal.ports import free_ports
 from ordeal.targets import capabilities
 
 pytestmark = pytest.mark.cpus(0.5)

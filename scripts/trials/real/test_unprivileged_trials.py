@@ -12,6 +12,8 @@ import unprivileged
 import yaml
 from harness import UNTIL_CHECKED, command, environment, events, ordeal, told, verdict
 
+from ordeal.ports import free_ports
+
 LISTENING = (
     "common = {",
     'import socket\nserver = socket.create_server(("", int(os.environ.get("FIXED") or os.environ["ORDEAL_INSTANCE_PORT"])))\ncommon = {',
@@ -32,11 +34,6 @@ def plan_of(directory, **fields):
 
 def used_testbeds(directory):
     return {json.loads(file.read_text())["spec"]["testbed"] for file in directory.glob("*/**/trial.json")}
-
-
-def free_port():
-    with socket.create_server(("127.0.0.1", 0)) as server:
-        return server.getsockname()[1]
 
 
 @pytest.mark.ci
@@ -92,13 +89,13 @@ def test_a_fixed_address_that_is_in_use_is_refused_without_a_connection(tmp_path
 
 def test_a_clash_of_ports_and_the_address_of_another_cluster_are_explained(tmp_path):
     app = apps.changed(tmp_path, "loop.py", LISTENING)
-    output = run(tmp_path, 64, "run", "--app", app, FIXED=str(free_port()), KAFKA_BROKERS="kafka.invalid:9096")
+    output = run(tmp_path, 64, "run", "--app", app, FIXED=str(free_ports(1)[0]), KAFKA_BROKERS="kafka.invalid:9096")
     assert "cannot listen on its port" in output and "the variable KAFKA_BROKERS has the address kafka.invalid:9096" in output
 
 
 @pytest.mark.long
 def test_an_application_with_a_fixed_address_passes_the_steps_of_links_and_brokers(tmp_path):
-    address = f"localhost:{free_port()}"
+    address = f"localhost:{free_ports(1)[0]}"
     app = apps.changed(tmp_path, "loop.py", ('os.environ["ORDEAL_BOOTSTRAP_SERVERS"]', repr(address)))
     steps = "outage,leader-failover,coordinator-failover,scale-out,Produce:pause-after"
     run(tmp_path, 0, "run", "--app", app, "--app-bootstrap", address, "--promise", "at-least-once", "--app-steps", steps)
@@ -122,7 +119,7 @@ def test_a_correct_cluster_passes(tmp_path, arguments):
 @pytest.mark.long
 def test_a_replay_gives_a_started_service_its_declared_port_and_a_running_one_is_listed_as_not_tested(tmp_path):
     with socket.create_server(("127.0.0.1", 0)) as running:
-        port = free_port()
+        port = free_ports(1)[0]
         started = {"command": f"{sys.executable} -m http.server --bind $(echo $ORDEAL_SERVICE_WEB | cut -d: -f1) {port}", "port": port}
         app = {"command": apps.python("loop.py"), "services": {"web": started, "prices": f"localhost:{running.getsockname()[1]}"}}
         plan = plan_of(tmp_path, app=app, steps=[{"when": "1s", "do": "net.partition", "on": "one(app)", "hold": "1s", "required": True}])

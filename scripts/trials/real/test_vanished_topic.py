@@ -4,9 +4,9 @@ import json
 import subprocess
 
 import pytest
-from cluster import free_ports
 
 from ordeal import Broker, paths
+from ordeal.ports import free_ports
 
 
 @pytest.mark.parametrize(("unreachable", "drained"), [(False, 2), (True, 0)])

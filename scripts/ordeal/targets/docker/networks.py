@@ -1,10 +1,8 @@
 """Gives a Compose project its own networks, addresses and published ports."""
 
-import contextlib
 import ipaddress
 import json
 import os
-import random
 import re
 import socket
 import sys
@@ -14,11 +12,11 @@ from pathlib import Path
 
 from ordeal.errors import OrdealError
 from ordeal.kafka.admin import Endpoint
+from ordeal.ports import free_ports
 from ordeal.targets.disturbed.agent import network
 from ordeal.targets.docker.files import Model
 from ordeal.targets.docker.host_block import BRIDGE_OPTION
 
-PORTS = range(10000, 20000)  # the kernel gives none of these to a connection while their container is down
 SUBNETS = IPv4Network("10.128.0.0/9")
 
 
@@ -41,17 +39,16 @@ class Networks:
                 self.shared.append(
                     f"{name} connects to this machine as {host}, so no service is blocked from it and no published port is moved"
                 )
-        free = _free_ports()
         for service in model["services"].values() if not self.shared else ():
-            service["ports"] = [self._moved(port, free) for port in service.get("ports", ())]
+            service["ports"] = [self._moved(port) for port in service.get("ports", ())]
 
-    def _moved(self, port: str | Model, free: Iterator[int]) -> str:
+    def _moved(self, port: str | Model) -> str:
         if isinstance(port, dict):
             port = f"{port.get('host_ip', '')}:{port.get('published', '')}:{port['target']}/{port.get('protocol', 'tcp')}"
         host, published, target = ["", "", *port.rsplit(":", 2)][-3:]
         if not published.isdecimal() or target.endswith("/udp"):
             return f"127.0.0.1::{target}"
-        self.ports[host.strip("[]"), int(published)] = own = next(free)
+        self.ports[host.strip("[]"), int(published)] = own = free_ports(1)[0]
         return f"127.0.0.1:{own}:{target}"
 
 
@@ -59,14 +56,6 @@ def add_alias(service: Model, alias: str) -> None:
     if "network_mode" not in service:
         networks = {name: own or {} for name, own in (service.get("networks") or {"default": None}).items()}
         service["networks"] = {name: own | {"aliases": sorted({*own.get("aliases", ()), alias})} for name, own in networks.items()}
-
-
-def _free_ports() -> Iterator[int]:
-    for port in random.sample(PORTS, len(PORTS)):
-        with contextlib.suppress(OSError):
-            socket.create_server(("", port)).close()
-            yield port
-    raise OrdealError(f"no port from {PORTS.start} to {PORTS.stop} is free")
 
 
 def _used_name_of_this_machine(service: Model) -> str:

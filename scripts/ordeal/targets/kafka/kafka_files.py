@@ -7,7 +7,6 @@ an interrupted or a second run never meets half of it. With the marker there, ne
 import hashlib
 import re
 import shutil
-import socket
 import subprocess
 import time
 from dataclasses import dataclass
@@ -16,6 +15,7 @@ from pathlib import Path
 from ordeal import confinement, paths
 from ordeal.errors import USAGE, OrdealError, usage
 from ordeal.locks import locked
+from ordeal.ports import free_ports
 from ordeal.targets.kafka import gradle_checkout, maven
 from ordeal.targets.kafka.kafka_releases import KRAFT, Release
 from ordeal.terminal import Terminal, seconds
@@ -163,7 +163,7 @@ def ensure_archive(kafka: Kafka, terminal: Terminal) -> bool:
 
 
 def _record_classes(kafka: Kafka, scratch: Path) -> None:
-    ports = _free_ports(2)
+    ports = free_ports(2)
     properties = scratch / "server.properties"
     properties.write_text("\n".join([
         "node.id=1", "process.roles=broker,controller", f"listeners=PLAINTEXT://127.0.0.1:{ports[0]},CONTROLLER://127.0.0.1:{ports[1]}",
@@ -188,14 +188,6 @@ def _record_classes(kafka: Kafka, scratch: Path) -> None:
             child.wait()
     if fresh.is_file():
         fresh.replace(kafka.archive)
-
-
-def _free_ports(number: int) -> list[int]:
-    sockets = [socket.create_server(("127.0.0.1", 0)) for _ in range(number)]
-    ports = [s.getsockname()[1] for s in sockets]
-    for s in sockets:
-        s.close()
-    return ports
 
 
 def logging() -> str:
