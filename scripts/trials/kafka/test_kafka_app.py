@@ -22,5 +22,6 @@ def test_the_steps_find_only_the_mistake_on_kafka(tmp_path):
     done = ordeal(tmp_path, "run", *KAFKA, "--app", command, "--promise", "at-least-once", timeout_s=900)
     assert done.returncode == 1, told(done)
     steps = verdict(tmp_path)["app_steps"]
-    assert [row["name"] for row in steps if row["violated"]] == ["Produce:permanent-error", "Produce:too-large"], told(done)
+    rejected_writes = ["Produce:permanent-error", "Produce:invalid-record", "Produce:too-large"]
+    assert [row["name"] for row in steps if row["violated"]] == rejected_writes, told(done)
     assert {"leader-failover", "coordinator-loading", "outage"} <= {row["name"] for row in steps if row["reached"]}, steps
