@@ -14,7 +14,7 @@ from harness import ordeal, row, told, verdict
 
 from ordeal import Broker
 from ordeal.kafka import admin, survey
-from ordeal.situations import catalog, guest, probes
+from ordeal.situations import catalog, guest, probes, session
 from ordeal.situations.clients import shares
 from ordeal.situations.clients.logs import batch_of, logs
 from ordeal.situations.clients.producers import Transactional
@@ -165,6 +165,32 @@ def test_a_probe_that_makes_no_progress_reports_it(built, monkeypatch):
             process.terminate()
             rows = [row for row in map(json.loads, process.stdout) if row["event"] == "violation"]
     assert [row["invariant"] for row in rows] == ["NoProgress"]
+
+
+@pytest.mark.parametrize("recovers", [True, False])
+def test_a_replica_that_withholds_its_last_batch_is_read_after_one_more_write(built, tmp_path, monkeypatch, recovers):
+    with calm_cluster() as cluster:
+        journal, writes = Journal(tmp_path, {}), []
+        walk = Walk(Episode(cluster, "walk", 1), journal)
+        fetch, write_to_each = walk.fetch, walk.write_to_each
+
+        def lagging_fetch(node, *arguments):
+            found = fetch(node, *arguments)
+            if node != 1 or (recovers and len(writes) > 1):
+                return found
+            return {one: [batch for batch in batches if batch[1] < one.model.end] for one, batches in found.items()}
+
+        def counted_write():
+            writes.append(write_to_each())
+            if len(writes) > 1 and not recovers:
+                monkeypatch.setattr(session, "STALL_S", 1)
+            return writes[-1]
+
+        monkeypatch.setattr(walk, "fetch", lagging_fetch)
+        monkeypatch.setattr(walk, "write_to_each", counted_write)
+        with contextlib.nullcontext() if recovers else pytest.raises(NotReached, match="could not be read to its end"):
+            Comparison(walk).run()
+        assert len(writes) == 2 and not journal.alarm
 
 
 def test_followers_report_their_log_ends_and_a_vanished_topic_is_a_violation(built, tmp_path):
