@@ -27,6 +27,8 @@ def record(path: Path, rows: list[dict]) -> None:
 
 def kept(row: dict) -> dict:
     found = {k: v for k, v in row.items() if k not in OMITTED}
+    if row.get("versions"):  # the paths of client libraries mean nothing on another machine
+        found["versions"] = {k: v for k, v in row["versions"].items() if not k.endswith(" file")}
     if row.get("strictly"):
         found["strictly"] = {k: v for k, v in row["strictly"].items() if k != "witness"}
         if row["strictly"].get("witness"):

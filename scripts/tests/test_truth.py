@@ -173,11 +173,13 @@ def test_the_record_replaces_the_table_and_nothing_else(tmp_path):
     page = tmp_path / pages.PAGE
     page.parent.mkdir()
     page.write_text(f"before\n{pages.BEGIN}\nold\n{pages.END}\nafter\n")
-    pages.record(tmp_path / "truth.json", [row(), row(target="ordeal", code="differs", why_not="no lost write was found")])
+    versions = {"ordeal": "1", "librdkafka file": "/lib/librdkafka.so"}
+    pages.record(tmp_path / "truth.json", [row(versions=versions), row(target="ordeal", code="differs", why_not="no lost write was found")])
     text = page.read_text()
     assert text.startswith("before\n") and text.endswith("after\n") and "old" not in text
     assert "| agrees: pass, 5 lost |" in text and "**differs**" in text and "no lost write was found" in text
-    assert "folder" not in json.loads((tmp_path / "truth.json").read_text())["rows"][0]
+    first = json.loads((tmp_path / "truth.json").read_text())["rows"][0]
+    assert "folder" not in first and first["versions"] == {"ordeal": "1"}
 
 
 def test_the_page_in_docs_is_that_of_its_figures():
