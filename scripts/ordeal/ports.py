@@ -15,7 +15,7 @@ _claims: deque[socket.socket] = deque()
 
 
 def free_ports(count: int) -> list[int]:
-    """Returns ascending TCP ports that are unused on every IPv4 address. While this process lives, no other call returns them."""
+    """Returns ascending TCP ports that are unused on every IPv4 address. No call returns the last CLAIMS_MAX of a living process again."""
     found = sorted(itertools.islice(filter(_claim, random.SystemRandom().sample(PORTS, len(PORTS))), count))
     if len(found) < count:
         raise OrdealError(f"no port from {PORTS.start} to {PORTS[-1]} is free")
