@@ -17,6 +17,7 @@ from ordeal.bench.versus import FSYNC, KILL, PAGE
 from ordeal.bench.warm_up import ROUNDS_MAX, warm_up
 from ordeal.errors import OrdealError
 from ordeal.kafka import admin, codec, schema
+from ordeal.kafka.client import LATEST
 from ordeal.kafka.connection import Connection
 from ordeal.terminal import Terminal
 from ordeal.testbed import dialer_process
@@ -126,7 +127,7 @@ class Scale:
         return leaders
 
     def _serves(self, broker: int, topic: str, partitions: list[int]) -> bool:
-        ends = [{"Name": topic, "Partitions": [{"PartitionIndex": number, "Timestamp": -1} for number in partitions]}]
+        ends = [{"Name": topic, "Partitions": [{"PartitionIndex": number, "Timestamp": LATEST} for number in partitions]}]
         return not _errors(self._call(broker, "ListOffsets", 1, {"ReplicaId": -1, "Topics": ends})["Topics"], "Partitions")
 
     def _write_ms(self, leaders: dict[int, Led]) -> float:

@@ -9,6 +9,7 @@ from ordeal.conform.cluster import Cluster, SetupFailed
 from ordeal.conform.stage import NotReady, Stage, error_codes
 from ordeal.errors import usage
 from ordeal.kafka import codec, schema
+from ordeal.kafka.client import LATEST
 from ordeal.kafka.connection import Connection, Disconnected, NoResponse
 from ordeal.kafka.primitives import ZERO_ID, Malformed, to_bytes
 from ordeal.kafka.roles import Roles
@@ -215,7 +216,7 @@ class _CaseRunner:
         made = self._must("CreateTopics", 7, {"Topics": [described], "timeoutMs": 10000})
         self._known[str(options.get("as", "id"))] = made["Topics"][0].get("TopicId", ZERO_ID)
         if len(self._cluster.brokers) == 1:
-            ends = [{"PartitionIndex": n, "Timestamp": -1} for n in range(partitions)]
+            ends = [{"PartitionIndex": n, "Timestamp": LATEST} for n in range(partitions)]
             self._must("ListOffsets", 7, {"ReplicaId": -1, "Topics": [{"Name": name, "Partitions": ends}]})
         self._stage.spread(name)
 
