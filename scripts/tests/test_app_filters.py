@@ -82,6 +82,32 @@ def test_a_threshold_requires_nothing_of_the_amounts_between_the_nearest_that_we
     assert [bounds[one] for one in (below - 1, below, below + 1, above - 1, above + 1)] == [(0, 0), (0, 0), (0, 2), (0, 2), (2, 2)]
 
 
+def committing_first(outputs_of, lag=200):
+    """Returns a warm-up that has seen two commits, each of which was `lag` inputs ahead of the outputs."""
+    recording = Recording(WARMUP + 2 * lag, outputs=[Destination()], settle_s=10)
+    warmup = Warmup(recording.collector)
+    recording.output(*filter(outputs_of, range(WARMUP)))
+    recording.commit(WARMUP + lag)
+    assert not warmup.poll(recording.logs, 10**9, False)
+    recording.output(*filter(outputs_of, range(WARMUP, WARMUP + lag)))
+    recording.commit(WARMUP + 2 * lag)
+    return recording, warmup
+
+
+@pytest.mark.parametrize("is_last_chance", [False, True])
+def test_outputs_that_follow_their_commit_are_not_taken_for_a_filter(is_last_chance):
+    recording, warmup = committing_first(lambda serial: True)
+    assert warmup.poll(recording.logs, 10**9 + 1000, is_last_chance)
+    assert recording.app.outputs[0].expect == "1"
+
+
+def test_the_filter_of_an_application_that_commits_first_is_inferred_after_the_output_timeout():
+    recording, warmup = committing_first(lambda serial: amount(serial) >= 700)
+    assert not warmup.poll(recording.logs, 10**9 + 9999, False)
+    assert warmup.poll(recording.logs, 10**9 + 10_000, False)
+    assert "input's amount decides" in warmup.proposed[-1]
+
+
 SHORT_WARMUP = 100
 REQUIRED = [serial for serial in range(SHORT_WARMUP, 300) if 510 < amount(serial) < 990]  # the warm-up has none of their amounts
 

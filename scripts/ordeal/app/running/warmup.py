@@ -36,6 +36,8 @@ class Warmup:
         self.repeating: list[str] = []  # destinations whose inferred number of outputs may count duplicates
         self.filtered: set[str] = set()  # destinations in which an input had one output or none
         self.outputs = 0  # at the latest poll
+        self._lacking_since_ms: dict[tuple[int, int], int] = {}  # when a finished input first had no output, by destination and id
+        self._has_late_outputs = False
 
     def poll(self, logs: Logs, now_ms: int, last: bool, records: list[list[Record]] | None = None) -> bool:
         """Returns whether the faults can begin. On the `last` poll it raises an error instead of returning False."""
@@ -182,6 +184,7 @@ class Warmup:
         if last and 2 * len(self._sample(evidence, now_ms, windows)) < len(self._sample(evidence, now_ms, [])):
             windows = []  # too many inputs are in no output for that to be a delay
         finished = self._finished(evidence, now_ms, windows)
+        finished = self._before_pending_output(evidence, finished, [n for n, _ in open_ones if n not in listing], now_ms)
         sample = finished[-inputs.AMOUNTS :]
         if last:  # a slow application never gets far enough from its start
             sample = expectations.without_startup(evidence, sample, [n for n, _ in open_ones], SAMPLE_MIN)
@@ -221,6 +224,23 @@ class Warmup:
                     raise usage(message, "add --app-instances 1, or --app-expect if this is intended")
                 self.repeating.append(to.topic)
         return True
+
+    def _before_pending_output(self, evidence: Evidence, finished: list[Input], destinations: list[int], now_ms: int) -> list[Input]:
+        """An application that commits first and lags seems to filter its latest inputs, until one of them gets its output.
+
+        From then on, an output counts as absent only after the output timeout. Other applications are spared that wait.
+        """
+        for one, to in itertools.product(finished, destinations):
+            if not evidence.count(one, to):
+                self._lacking_since_ms.setdefault((to, one.id), now_ms)
+            elif (to, one.id) in self._lacking_since_ms:
+                self._has_late_outputs = True
+
+        def is_final(one: Input) -> bool:
+            overdue_ms = now_ms - 1000 * self.app.settle_s
+            return all(evidence.count(one, to) or self._lacking_since_ms[to, one.id] <= overdue_ms for to in destinations)
+
+        return list(itertools.takewhile(is_final, finished)) if self._has_late_outputs else finished
 
     def _rule(self, evidence: Evidence, to: int, finished: list[Input], last: bool) -> expectations.Rule | None:
         """The first rebalances may have duplicated outputs, so the latest inputs are tried first."""
