@@ -85,11 +85,14 @@ class LogModel final : public Model {
     return records_.at(static_cast<std::size_t>(offset - records_.front().offset)).epoch;
   }
 
+  [[nodiscard]] bool may_have_expired(const Producer& producer) const {
+    const Duration expiration = 1ms * client_->config().producer_id_expiration_ms;
+    return client_->now() >= producer.wrote_at + expiration / 10;
+  }
+
   // A replica that was added after a deletion knows only the producers of the remaining records.
   [[nodiscard]] bool is_remembered(const Producer& producer) const {
-    const Duration expiration = 1ms * client_->config().producer_id_expiration_ms;
-    return !producer.batches.empty() && producer.batches.front().offset >= deleted_ &&
-           client_->now() < producer.wrote_at + expiration / 10;
+    return !producer.batches.empty() && producer.batches.front().offset >= deleted_ && !may_have_expired(producer);
   }
 
   // Kafka's snapshots have only the last batch of a producer. The situation retried-batches reports that.
@@ -126,8 +129,11 @@ class LogModel final : public Model {
     }
     const std::vector<ProbeRecord> records = new_records();
     const Bytes batch = encode_batch(records, producer->next);
-    producer->wrote_at = client_->now();
+    const Instant sent_at = client_->now();
     const Produced produced = co_await produce(batch);
+    // A leader that has expired the producer accepts this batch, but has forgotten the earlier ones.
+    if (may_have_expired(*producer)) producer->batches.clear();
+    producer->wrote_at = sent_at;
     // Only a producer that the leader may have forgotten can begin where its sequence numbers will soon wrap.
     if (is_new && producer->next.base_sequence > 0 && produced.error == ErrorCode::out_of_order_sequence_number) {
       *producer = {};
