@@ -64,6 +64,13 @@ class ClusterView {
   virtual env::Task<bool> refresh() { co_return true; }
   // Whether these brokers still act as the leaders. That is cheaper, but a deposed one may do so too.
   virtual env::Task<bool> still_lead(Leaders /*leaders*/) { co_return true; }
+
+  // Of the requests that locate leaders and observe their state.
+  [[nodiscard]] Duration timeout() const { return timeout_; }
+  void set_timeout(Duration timeout) { timeout_ = timeout; }
+
+ private:
+  Duration timeout_ = 1s;  // short, so that a new leader is found soon
 };
 
 }  // namespace ordeal::probes

@@ -11,8 +11,7 @@ namespace {
 
 constexpr int kBurstsPerModel = 50;
 constexpr int kGuestBackoffMax = 40;
-constexpr Duration kObserveTimeout = 1s;  // short, so that a new leader is found soon
-constexpr Duration kStepTimeout = 6s;     // a write waits until a failed follower has left the ISR
+constexpr Duration kStepTimeout = 6s;  // a write waits until a failed follower has left the ISR
 constexpr Duration kRetryAfter = 150ms;
 
 constexpr std::array kFactories{
@@ -61,6 +60,8 @@ void Probe::start() {
   client_.env().scheduler.spawn(run(), "probe");
 }
 
+void Probe::tolerate_slow_brokers() { client_.view().set_timeout(kStepTimeout); }
+
 env::Task<> Probe::run() {
   while (is_running_) {
     const int number = ++models_;
@@ -93,12 +94,13 @@ env::Task<> Probe::run() {
 
 env::Task<> Probe::run(Model* model) {
   const auto valid_until = [model] { return model->valid_until(); };
-  client_.limit(client_.has_short_timers() ? kObserveTimeout : kStepTimeout, valid_until);  // a rebalance may wait
+  const Duration timeout =
+      client_.has_short_timers() ? client_.view().timeout() : kStepTimeout;  // a rebalance may wait
+  client_.limit(timeout, valid_until);
   co_await client_.view().refresh();
   co_await model->begin();
   co_await require_same_leaders();
   for (int burst = 0; burst < kBurstsPerModel && is_running_; ++burst) {
-    client_.limit(kObserveTimeout, valid_until);
     co_await observe(model);
     client_.limit(kStepTimeout, valid_until);
     const Instant until = client_.now() + 100ms;
@@ -136,6 +138,7 @@ env::Task<bool> Probe::was_view_current(Leaders leaders) {
 
 env::Task<> Probe::observe(Model* model) {
   for (bool is_retry = false;; is_retry = true) {
+    client_.limit(client_.view().timeout(), [model] { return model->valid_until(); });
     try {
       if (is_retry)
         co_await client_.view().refresh();

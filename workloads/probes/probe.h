@@ -15,6 +15,8 @@ class Probe {
 
   void start();  // also after a violation, with a new model
   void stop_reconfiguring() { is_reconfiguring_ = false; }
+  // For real brokers after the last fault, when repeated timeouts become a violation.
+  void tolerate_slow_brokers();
   void stop() { is_running_ = false; }
 
   [[nodiscard]] const std::string& kind() const { return kind_; }

@@ -8,7 +8,6 @@
 namespace ordeal::probes {
 namespace {
 
-constexpr Duration kViewTimeout = 1s;
 constexpr Duration kMetadataLag = 100ms;     // for a change to reach all brokers, and then their coordinators
 constexpr std::size_t kCoordinatorsMax = 8;  // more than one model uses
 
@@ -63,7 +62,7 @@ std::optional<TopicPartition> RemoteView::stand_in(const std::string& topic, con
 
 template <class Request>
 env::Task<typename Request::Response> RemoteView::call(NodeId node, Request request, std::int16_t version) {
-  const Instant deadline = env_->scheduler.now() + kViewTimeout;
+  const Instant deadline = env_->scheduler.now() + timeout();
   auto& channel = channels_[node];
   if (!channel || channel->broken()) {
     const channel::ChannelOptions options{.client_id = "probe"};

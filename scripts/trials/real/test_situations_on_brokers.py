@@ -167,6 +167,20 @@ def test_a_probe_that_makes_no_progress_reports_it(built, monkeypatch):
     assert [row["invariant"] for row in rows] == ["NoProgress"]
 
 
+@pytest.mark.cpus(0.2)
+@pytest.mark.parametrize(("delay_s", "violations"), [(1.5, []), pytest.param(7, ["NoProgress"], marks=pytest.mark.ci)])
+def test_a_probe_distinguishes_a_slow_response_from_a_stall(built, delay_s, violations):
+    with Broker(3) as broker:
+        brokers = admin.discover_brokers(admin.endpoints(broker.bootstrap))
+        with contextlib.closing(Cluster(brokers, socket.create_connection, time_scale=2)) as cluster:
+            argv = probes.command(cluster, ["probe-log"], {}, True, 1)
+        with broker.delay("ListOffsets", delay_s, times=None) as fault, subprocess.Popen(argv, stdout=subprocess.PIPE) as process:
+            fault.wait(1, 120)
+            process.terminate()
+            rows = [row for row in map(json.loads, process.stdout) if row["event"] == "violation"]
+    assert [row["invariant"] for row in rows] == violations, rows
+
+
 @pytest.mark.parametrize("recovers", [True, False])
 def test_a_replica_that_withholds_its_last_batch_is_read_after_one_more_write(built, tmp_path, monkeypatch, recovers):
     with calm_cluster() as cluster:

@@ -86,6 +86,7 @@ class ReportedProbe {
     deadline_ = std::min(deadline_, now + stall_);
     probes::RetriableFailures& failures = probe_.failures();
     failures.begin_healthy();
+    probe_.tolerate_slow_brokers();
     if (const auto lasting = failures.lasting()) {
       report({"NoProgress", *lasting, now});
     } else if (now < deadline_ && (!has_recovered_ || failures.has_strong_suspect())) {
