@@ -62,13 +62,17 @@ MORE_PLANTED = {
 }
 
 
+def cluster_of(broker):
+    brokers = admin.discover_brokers(admin.endpoints(broker.bootstrap))
+    return contextlib.closing(Cluster(brokers, socket.create_connection, time_scale=2))
+
+
 @contextlib.contextmanager
 def calm_cluster(mutations=(), settings=REQUIRED):
-    with Broker(3, settings=settings | {"offsets.topic.num.partitions": 50, "ordeal.mutations": ",".join(mutations)}) as broker:
-        brokers = admin.discover_brokers(admin.endpoints(broker.bootstrap))
-        with contextlib.closing(Cluster(brokers, socket.create_connection, time_scale=2)) as cluster:
-            cluster.faults.calm_since, cluster.has_short_timers = time.monotonic(), True
-            yield cluster
+    settings = settings | {"offsets.topic.num.partitions": 50, "ordeal.mutations": ",".join(mutations)}
+    with Broker(3, settings=settings) as broker, cluster_of(broker) as cluster:
+        cluster.faults.calm_since, cluster.has_short_timers = time.monotonic(), True
+        yield cluster
 
 
 def outcomes(situations, mutations=()):
@@ -105,16 +109,14 @@ def test_episodes_name_the_planted_violations(built, planted):
 
 
 def test_records_are_deleted_only_when_a_replica_that_was_behind_has_them(built):
-    with Broker(3) as broker, ThreadPoolExecutor(1) as pool:
-        brokers = admin.discover_brokers(admin.endpoints(broker.bootstrap))
-        with contextlib.closing(Cluster(brokers, socket.create_connection, time_scale=2)) as cluster:
-            (log,) = logs(Episode(cluster, "behind", 1), settings={})
-            follower = 1 + broker.leader(log.at.topic) % 3
-            with broker.isolate(follower), cluster.failing(follower):
-                waiting = pool.submit(log.await_replicas, log.fill())
-                broker.expect("Fetch").wait(10, 120)
-                assert not waiting.done()
-            waiting.result(120)
+    with Broker(3) as broker, ThreadPoolExecutor(1) as pool, cluster_of(broker) as cluster:
+        (log,) = logs(Episode(cluster, "behind", 1), settings={})
+        follower = 1 + broker.leader(log.at.topic) % 3
+        with broker.isolate(follower), cluster.failing(follower):
+            waiting = pool.submit(log.await_replicas, log.fill())
+            broker.expect("Fetch").wait(10, 120)
+            assert not waiting.done()
+        waiting.result(120)
 
 
 def probe_output(cluster, situations, settings, lines=60):
@@ -169,16 +171,19 @@ def test_a_probe_that_makes_no_progress_reports_it(built, monkeypatch):
 
 @pytest.mark.cpus(0.2)
 @pytest.mark.parametrize(("delay_s", "violations"), [(1.5, []), pytest.param(7, ["NoProgress"], marks=pytest.mark.ci)])
-def test_a_probe_distinguishes_a_slow_response_from_a_stall(built, delay_s, violations):
-    with Broker(3) as broker:
-        brokers = admin.discover_brokers(admin.endpoints(broker.bootstrap))
-        with contextlib.closing(Cluster(brokers, socket.create_connection, time_scale=2)) as cluster:
-            argv = probes.command(cluster, ["probe-log"], {}, True, 1)
-        with broker.delay("ListOffsets", delay_s, times=None) as fault, subprocess.Popen(argv, stdout=subprocess.PIPE) as process:
+@pytest.mark.parametrize(
+    ("probe", "api", "reason"),
+    [("probe-log", "ListOffsets", "completed nothing"), ("probe-share-partition", "AlterShareGroupOffsets", "times in")],
+    ids=["request-of-the-view", "request-of-a-model"],
+)
+def test_a_probe_distinguishes_a_slow_response_from_a_stall(built, probe, api, reason, delay_s, violations):
+    with Broker(3) as broker, cluster_of(broker) as cluster:
+        argv = probes.command(cluster, [probe], {}, True, 1)
+        with broker.delay(api, delay_s, times=None) as fault, subprocess.Popen(argv, stdout=subprocess.PIPE) as process:
             fault.wait(1, 120)
             process.terminate()
             rows = [row for row in map(json.loads, process.stdout) if row["event"] == "violation"]
-    assert [row["invariant"] for row in rows] == violations, rows
+    assert [row["invariant"] for row in rows] == violations and all(reason in row["text"] for row in rows), rows
 
 
 @pytest.mark.parametrize("recovers", [True, False])
