@@ -6,6 +6,7 @@ import subprocess
 
 import pytest
 from harness import ROOT, build, told
+from sanitizer_reports import is_within_rocksdb, reports_in
 
 from ordeal import paths
 from ordeal.dev.testing import selection
@@ -15,6 +16,7 @@ pytestmark = [pytest.mark.long, pytest.mark.timeout(5400)]
 SOURCES = [line.split() for line in selection.table(paths.build_dir()).splitlines()]
 PROGRAMS = dict.fromkeys(program for program, _ in SOURCES)
 NOT_LONG = "--test-suite-exclude=long"
+EXIT_CODES_AFTER_A_REPORT = (66, 86)  # TSan's default, and the one that `ordeal` sets
 EXIT_AT_THE_FIRST_THREAD = "void _exit(int); int pthread_create() { _exit(1); } int thrd_create() { _exit(1); }"
 
 
@@ -26,7 +28,9 @@ def run(program, source, **variables):
 
 def count_passed(program, source):
     done = run(program, source)
-    assert done.returncode == 0 and "Status: SUCCESS" in done.stdout, told(done)
+    reports = reports_in(done.stderr)
+    assert all(map(is_within_rocksdb, reports)) and "Status: SUCCESS" in done.stdout, told(done)
+    assert done.returncode in (EXIT_CODES_AFTER_A_REPORT if reports else (0,)), told(done)
     return int(re.search(r"test cases: +(\d+)", done.stdout)[1])
 
 

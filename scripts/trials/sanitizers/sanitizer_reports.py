@@ -1,0 +1,21 @@
+"""Finds the reports of sanitizers in a log, and recognizes those that TSan cannot decide."""
+
+import itertools
+import re
+
+REPORT = re.compile(r"(WARNING|ERROR|FATAL): \w+Sanitizer|Sanitizer has encountered a fatal error|runtime error:")
+ACCESS = re.compile(r"^  (?:Previous )?(?:atomic )?(?:read|write) of size .*\n((?:    #.*\n)+)", re.MULTILINE | re.IGNORECASE)
+# TSan's interceptors, and templates of the standard library, for which RocksDB may call the program's own instances.
+ON_BEHALF_OF_THE_CALLER = re.compile(r"#0 .* <null> \(|/include/c\+\+/")
+
+
+def is_within_rocksdb(report):
+    """Debian's RocksDB is not instrumented. TSan sees its calls of memcpy and delete, but not the atomics that order them."""
+    stacks = [stack.splitlines() for stack in ACCESS.findall(report)]
+    callers = [next((frame for frame in stack if not ON_BEHALF_OF_THE_CALLER.search(frame)), "") for stack in stacks]
+    return report.startswith("WARNING: ThreadSanitizer: data race (") and ["(librocksdb.so" in frame for frame in callers] == [True, True]
+
+
+def reports_in(log):
+    starts = [match.start() for match in REPORT.finditer(log)]
+    return [log[start:end] for start, end in itertools.pairwise([*starts, len(log)])]
