@@ -187,7 +187,7 @@ env::Task<> View::save(Claim* claim, Update update) {
   const Place place{mine.topic_id, mine.partition};
   claim->anew = false;
   claim->saved = env_.scheduler.now();
-  while (!saving_.empty()) {  // the store serializes writes, so another one would only occupy a thread
+  while (!saving_.empty()) {  // a view occupies one thread; unsynced writes of other views may overlap
     co_await saved_.wait();
   }
   if (claimed_.at(place) != mine.number) {

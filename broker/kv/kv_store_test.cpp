@@ -2,9 +2,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <filesystem>
-#include <thread>
 
 #include "broker/base/random.h"
 #include "broker/kv/memory_store.h"
@@ -131,20 +129,6 @@ TEST_CASE("the store survives closing and is gone after destroy") {
   CHECK(opened(config)->get("k").value() == "v");
   REQUIRE(destroy_rocks(config).has_value());
   CHECK(opened(config)->get("k").value() == std::nullopt);
-}
-
-TEST_CASE("synced writes from several threads all survive") {
-  constexpr int kThreads = 4, kWrites = 10;
-  TempDir dir;
-  {
-    const auto store = opened(config_at(dir));
-    std::vector<std::jthread> writers;
-    for (int thread = 0; thread < kThreads; ++thread)
-      writers.emplace_back([&store, thread] {
-        for (int i = 0; i < kWrites; ++i) put(*store, fmt::format("{}/{}", thread, i), "v", Sync::yes);
-      });
-  }
-  CHECK(std::ranges::count(dump(*opened(config_at(dir))), ';') == kThreads * kWrites);
 }
 
 TEST_CASE("opening one directory twice is refused") {

@@ -9,7 +9,6 @@
 #include <array>
 #include <atomic>
 #include <cstdio>
-#include <mutex>
 
 #include "broker/base/check.h"
 #include "broker/kv/manifest_check.h"
@@ -146,6 +145,7 @@ class RocksReader : public KvReader {
   const rocksdb::Snapshot* snapshot_;
 };
 
+// Unless the store is pinned, unsynced writes change no member and may overlap. A synced write must overlap no other.
 class RocksStore final : public KvStore {
  public:
   RocksStore(std::unique_ptr<PinnedEnv> env, std::shared_ptr<ErrorListener> listener, std::unique_ptr<rocksdb::DB> db,
@@ -169,14 +169,13 @@ class RocksStore final : public KvStore {
   Status verify() const override { return to_status(db_->VerifyChecksum()); }
 
   Status write(const WriteBatch& batch, Sync sync) override {
-    const std::scoped_lock lock(write_mutex_);
     if (!noted_.ok()) return to_status(noted_);
     rocksdb::WriteBatch out;
     for (const WriteBatch::Op& op : batch.ops()) ORDEAL_TRY(add(out, op));
     rocksdb::WriteOptions options;
     options.sync = sync == Sync::yes;
     const std::uint64_t bytes = out.GetDataSize();
-    // A sync covers this batch and all earlier ones.
+    // A sync covers all that stood in the log before it, and what is written beside it may come after.
     const std::uint64_t covered = db_->GetLatestSequenceNumber() + out.Count();
     ORDEAL_TRY(to_status(db_->Write(options, &out)));
     if (options.sync) noted_ = synced_.note(covered);
@@ -219,7 +218,6 @@ class RocksStore final : public KvStore {
   std::shared_ptr<ErrorListener> listener_;
   std::unique_ptr<rocksdb::DB> db_;
   RocksReader reader_;
-  std::mutex write_mutex_;  // guards the members below
   SyncedMark synced_;
   rocksdb::IOStatus noted_;  // how that went last
   std::uint64_t flush_bytes_;

@@ -1,6 +1,6 @@
 // The ordered KV store over RocksDB: production and simulation open it through the same call.
 //
-// Production: the kernel's file system, normal background flushes and compaction. Calls may come from several threads.
+// Production: the kernel's file system, normal background flushes and compaction.
 // Pinned (simulation): no threads of RocksDB's own. Flush jobs run inline at points that only the sequence of our
 // calls decides, so one sequence of calls gives one sequence of file operations. The bytes may still differ between
 // runs (session ids), so nothing may depend on them.
