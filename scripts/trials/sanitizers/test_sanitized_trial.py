@@ -32,7 +32,9 @@ def test_brokers_survive_faults_without_a_report(preset, tmp_path):
         if program.name != broker.name:
             (programs / program.name).symlink_to(program)
     plan = write_plan(tmp_path, one_after_another(PROCESS_FAULTS | {"net.partition": {}}, hold="4s"))
-    done = ordeal(tmp_path, "run", *plan, "--rate", "200", *UNTIL_CHECKED, ORDEAL_BIN=str(programs))
+    # After a report within RocksDB, TSan's exit code would fail a restart. TSan reads the options of UBSan last.
+    options = {"UBSAN_OPTIONS": "exitcode=0"} if preset == "tsan" else {}
+    done = ordeal(tmp_path, "run", *plan, "--rate", "200", *UNTIL_CHECKED, ORDEAL_BIN=str(programs), **options)
     logs = [log.read_text(errors="replace") for log in (tmp_path / "latest").glob("nodes/*/broker.log")]
     for log in logs:  # a broker that is killed after its report does not fail the trial
         for report in itertools.filterfalse(is_within_rocksdb, reports_in(log)):
