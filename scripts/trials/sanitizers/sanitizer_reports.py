@@ -3,10 +3,12 @@
 import itertools
 import re
 
-REPORT = re.compile(r"(WARNING|ERROR|FATAL): \w+Sanitizer|Sanitizer has encountered a fatal error|runtime error:")
+REPORT = re.compile(r"(WARNING|ERROR|FATAL): \w+Sanitizer|Sanitizer(: CHECK failed| has encountered a fatal error)|runtime error:")
 ACCESS = re.compile(r"^  (?:Previous )?(?:atomic )?(?:read|write) of size .*\n((?:    #.*\n)+)", re.MULTILINE | re.IGNORECASE)
 # TSan's interceptors, and templates of the standard library, for which RocksDB may call the program's own instances.
 ON_BEHALF_OF_THE_CALLER = re.compile(r"#0 .* <null> \(|/include/c\+\+/")
+# TSan would change the exit code even after a report that does not count. It reads the options of UBSan last.
+ENVIRONMENT = {"asan": {}, "tsan": {"UBSAN_OPTIONS": "exitcode=0"}}
 
 
 def is_within_rocksdb(report):
@@ -19,3 +21,7 @@ def is_within_rocksdb(report):
 def reports_in(log):
     starts = [match.start() for match in REPORT.finditer(log)]
     return [log[start:end] for start, end in itertools.pairwise([*starts, len(log)])]
+
+
+def reports_that_count(log):
+    return list(itertools.filterfalse(is_within_rocksdb, reports_in(log)))

@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 from harness import ROOT, build, told
-from sanitizer_reports import is_within_rocksdb, reports_in
+from sanitizer_reports import ENVIRONMENT, reports_that_count
 
 from ordeal import paths
 from ordeal.dev.testing import selection
@@ -16,7 +16,6 @@ pytestmark = [pytest.mark.long, pytest.mark.timeout(5400)]
 SOURCES = [line.split() for line in selection.table(paths.build_dir()).splitlines()]
 PROGRAMS = dict.fromkeys(program for program, _ in SOURCES)
 NOT_LONG = "--test-suite-exclude=long"
-EXIT_CODES_AFTER_A_REPORT = (66, 86)  # TSan's default, and the one that `ordeal` sets
 EXIT_AT_THE_FIRST_THREAD = "void _exit(int); int pthread_create() { _exit(1); } int thrd_create() { _exit(1); }"
 
 
@@ -26,18 +25,16 @@ def run(program, source, **variables):
     return subprocess.run(command, cwd=ROOT, env=os.environ | variables, capture_output=True, text=True, errors="replace")
 
 
-def count_passed(program, source):
-    done = run(program, source)
-    reports = reports_in(done.stderr)
-    assert all(map(is_within_rocksdb, reports)) and "Status: SUCCESS" in done.stdout, told(done)
-    assert done.returncode in (EXIT_CODES_AFTER_A_REPORT if reports else (0,)), told(done)
+def count_passed(preset, program, source):
+    done = run(program, source, **ENVIRONMENT[preset])
+    assert done.returncode == 0 and "Status: SUCCESS" in done.stdout and not reports_that_count(done.stderr), told(done)
     return int(re.search(r"test cases: +(\d+)", done.stdout)[1])
 
 
 @pytest.mark.parametrize("program", PROGRAMS, ids=lambda program: f"asan-{program.rpartition('/')[2]}")
 def test_unit_tests(program):
     built = build("asan", program) / program
-    passed = sum(count_passed(built, source) for owner, source in SOURCES if owner == program)
+    passed = sum(count_passed("asan", built, source) for owner, source in SOURCES if owner == program)
     assert f"filters: {passed}\n" in subprocess.check_output([built, NOT_LONG, "--count"], text=True)
 
 
@@ -52,4 +49,4 @@ def test_unit_tests_that_start_threads_have_no_data_race(tmp_path):
         source for _, source in threaded
     }
     directory = build("tsan", *dict(threaded))
-    assert all(count_passed(directory / program, source) for program, source in threaded)
+    assert all(count_passed("tsan", directory / program, source) for program, source in threaded)
