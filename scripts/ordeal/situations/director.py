@@ -14,7 +14,7 @@ from ordeal.errors import OrdealError
 from ordeal.situations import catalog, composed
 from ordeal.situations.cluster import Cluster
 from ordeal.situations.composed import ComposedRounds
-from ordeal.situations.episode import Episode
+from ordeal.situations.episode import FIRST_WRITE_S, Episode
 from ordeal.situations.faults import MESSAGE, Injector
 from ordeal.situations.features import Features
 from ordeal.situations.journal import Journal
@@ -36,7 +36,6 @@ SERVED_SHARE = 0.6  # of the time, at least, the workload's writes are acknowled
 CALM_START_S, CALM_START_MAX_S = 1, 4  # the walk learns how followers respond; beyond that, the first fault waits for the episodes
 CALM_SHARE = 2 / 3  # of the situations, whose first episode ends before the first fault; the others are slow, or wait for a fault
 REST_MAX_S = 5
-FIRST_WRITE_S = 30
 WALK_PAUSE_S = 0.3  # the walk leaves the CPUs to a generation of the search
 COMPARISON_S, STALLED_MAX = 1.5, 3  # a listed round waits no longer for its comparison, and not for this many partitions
 FEATURE_POLL_S = 1  # a round raises a feature at most once

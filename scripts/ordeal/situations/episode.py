@@ -19,6 +19,7 @@ from ordeal.situations.session import FAULT_POLL_S, Session
 
 TOPIC_PREFIX = "situation."
 QUIET, ELECTION, RESTART, OFFLOAD = "quiet", "election", "restart", "offload"  # what vary() does
+FIRST_WRITE_S = 30  # to create a topic and write to it, before the faults begin
 RESTART_WAIT_S = 10  # in which a round of faults usually restarts a broker
 EMPTY_SUCCESSOR_SHARE = 0.6  # of the failovers after an offload; only a new replica has to read the remote metadata
 FORMER_LEADER_SHARE = 0.7  # of the failovers; a re-elected leader may still have its earlier state

@@ -10,14 +10,14 @@ from ordeal.kafka.client import EARLIEST
 from ordeal.kafka.error_codes import RETRIABLE
 from ordeal.situations.clients.logs import Log, logs
 from ordeal.situations.cluster import Cluster, only
-from ordeal.situations.episode import TOPIC, TOPIC_PREFIX, Episode
+from ordeal.situations.episode import FIRST_WRITE_S, TOPIC, TOPIC_PREFIX, Episode
 from ordeal.situations.journal import Journal
 from ordeal.situations.outcomes import NotReached, Unsupported, Violation
 from ordeal.situations.replies import Reply
 
 AREA, NAME = "features", "advertised-features"
 SITUATIONS = {NAME: "A broker other than Ordeal's and Apache Kafka gets each administrative request that the other situations rely on."}
-EFFECT_S = 3  # for the requests, and again for their effect
+EFFECT_S = 3  # for a request, and again for its effect
 SETTING, VALUE = "retention.ms", "123456789"
 EFFECT_POLL_S = 0.05
 
@@ -56,7 +56,7 @@ def _add_partition(episode: Episode, log: Log) -> Request:
 
 
 def _delete_records(episode: Episode, log: Log) -> Request:
-    offset = log.fill()
+    offset = log.end - 1
     request = {"Topics": [{"Name": log.at.topic, "Partitions": [{"PartitionIndex": log.at.number, "Offset": offset}]}], "TimeoutMs": 2000}
     reply = episode.call(log.at, "DeleteRecords", request, f"delete the records below {offset}", _version(episode.cluster, _delete_records))
     return Request(reply, lambda: log.list_offset(EARLIEST) >= offset)
@@ -127,7 +127,7 @@ class Features:
 
     def _confirm(self, send: Send) -> None:
         (first, request), feature = self._suspects[send], FEATURES[send]
-        self._allow_time(first)
+        self._allow_time(first, EFFECT_S)
         with contextlib.suppress(NotReached):  # a fault may have removed its topic
             if request.has_effect():
                 return
@@ -140,8 +140,11 @@ class Features:
         cluster, api = self._cluster, FEATURES[send].api
         with contextlib.closing(Episode(cluster, f"{cluster.guest_prefix or TOPIC_PREFIX}{NAME}.{next(self._numbers)}", 0)) as episode:
             try:
-                self._allow_time(episode)
-                request = send(episode, *logs(episode, settings={}))
+                self._allow_time(episode, FIRST_WRITE_S)
+                (log,) = logs(episode, settings={})
+                log.fill()  # so that a record remains when the first one is deleted
+                self._allow_time(episode, EFFECT_S)
+                request = send(episode, log)
                 if request.reply.error:
                     if request.reply.error not in RETRIABLE and not request.reply.retried:
                         cluster.stop_using(api, f"advertise {api}, but refuse it ({request.reply})")
@@ -150,14 +153,14 @@ class Features:
                 self._journal.record_missed(NAME, str(reason))
                 return None
             self._journal.record_reached(NAME)
-            self._allow_time(episode)
+            self._allow_time(episode, EFFECT_S)
             with contextlib.suppress(NotReached):  # the time is up
                 while not request.has_effect():
                     episode.sleep(EFFECT_POLL_S)
                 return None
             return episode, request
 
-    def _allow_time(self, episode: Episode) -> None:
+    def _allow_time(self, episode: Episode, seconds: float) -> None:
         pace = self._cluster.pace
-        deadline = pace.now() + EFFECT_S * self._cluster.time_scale
+        deadline = pace.now() + seconds * self._cluster.time_scale
         episode.is_cancelled = lambda: pace.now() > deadline

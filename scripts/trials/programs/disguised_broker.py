@@ -19,7 +19,7 @@ from ordeal.kafka import codec
 NEWEST = {"Produce": 9, "Fetch": 11, "ListOffsets": 5, "Metadata": 10, "OffsetCommit": 7, "OffsetFetch": 7, "ListGroups": 3,
           "JoinGroup": 5, "SyncGroup": 3, "InitProducerId": 4, "EndTxn": 3, "AddPartitionsToTxn": 3, "TxnOffsetCommit": 3}  # fmt: skip
 MISSING = ("Share", "Consumer", "Elect", "Reassign", "Quorum", "Voter", "WriteTxn", "Scram", "DescribeTopicPartitions")
-CREATE_PARTITIONS = 37
+CREATE_TOPICS, CREATE_PARTITIONS = 19, 37
 
 
 def disguise(api, version, body):
@@ -44,6 +44,8 @@ def main(program, address, port, directory, *flaws):
         if key not in APIS and "crashes-on-unknown-key" in flaws:
             print(f"panic: unknown key {key}", flush=True)
             os._exit(2)
+        if key == CREATE_TOPICS and b"advertised-features" in frame and "creates-topics-slowly" in flaws:
+            time.sleep(8)
         if key == CREATE_PARTITIONS and "ignores-new-partitions" in flaws:
             at = len(frame) - (2 if version in APIS[key].request.flexible else 1)  # ValidateOnly
             return frame[:at] + b"\1" + frame[at + 1 :]

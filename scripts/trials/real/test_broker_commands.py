@@ -48,7 +48,7 @@ def test_a_small_broker_with_the_id_0_passes_the_probes_without_internal_topics(
 @pytest.mark.ci
 def test_an_ignored_feature_is_one_finding_which_a_baseline_accepts_until_it_is_fixed(tmp_path):
     name, arguments = "ignored-new-partition.advertised-features", plan(tmp_path, "features")
-    done = ordeal(tmp_path, "run", *disguised("ignores-new-partitions"), *arguments)
+    done = ordeal(tmp_path, "run", *disguised("ignores-new-partitions", "creates-topics-slowly"), *arguments)
     assert done.returncode == 1, told(done)
     (finding,) = verdict(tmp_path)["findings"]
     assert (finding["name"], finding["count"], finding["source"]) == (name, 1, "KIP-195")
