@@ -47,4 +47,5 @@ def test_brokers_survive_faults_without_a_report(preset, tmp_path):
 def test_a_leak_is_reported_by_every_broker(tmp_path):
     """If global variables are not roots, the memory that they hold at the exit has leaked."""
     done, reports = sanitized_trial("asan", tmp_path, {"proc.pause": {}}, "LSAN_OPTIONS=use_globals=0")
+    assert done.returncode != 3, f"the trial was aborted, which kills the brokers before they look for leaks: {told(done)}"
     assert all(any("LeakSanitizer: detected memory leaks" in report for report in of_broker) for of_broker in reports), told(done)
