@@ -5,8 +5,8 @@
 
 namespace ordeal::replica {
 
-LogComparison::LogComparison(Offset log_end, Offset high_watermark, Instant now)
-    : elected_end_(log_end), high_watermark_(high_watermark), elected_at_(now) {
+LogComparison::LogComparison(Offset log_end, Offset high_watermark, bool is_elr_complete, Instant now)
+    : elected_end_(log_end), high_watermark_(high_watermark), is_elr_complete_(is_elr_complete), elected_at_(now) {
   ORDEAL_CHECK(high_watermark <= log_end, "the high watermark {} is above the log end {}", high_watermark, log_end);
 }
 
@@ -30,7 +30,7 @@ LogComparison::Action LogComparison::on_fetch(const Follower& follower, Eligible
     confirmed_ = confirmed_ || follower.membership == Membership::elr;
     return Action::serve;
   }
-  if (confirmed_) return Action::serve;
+  if (confirmed_) return order == Order::extends && !is_elr_complete_ ? Action::transfer : Action::serve;
 
   // If this follower joined the ISR, the members of the ELR would have to truncate whatever they have.
   if (eligible != EligibleReplicas::none && now < elected_at_ + min_wait) return Action::delay;

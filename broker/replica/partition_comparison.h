@@ -34,7 +34,8 @@ class LogComparison {
     EpochEnd leader_end;  // the leader's largest epoch that is not above last_epoch, and its end
   };
 
-  LogComparison(Offset log_end, Offset high_watermark, Instant now);
+  // With page-cache durability, the ELR may lack committed records: a last known leader enters it by its transfer.
+  LogComparison(Offset log_end, Offset high_watermark, bool is_elr_complete, Instant now);
 
   // Decides a fetch of the current leader epoch. Until `min_wait` after the election, only the ELR is served.
   Action on_fetch(const Follower& follower, EligibleReplicas eligible, Duration min_wait, Instant now);
@@ -57,6 +58,7 @@ class LogComparison {
 
   Offset elected_end_;
   Offset high_watermark_;
+  bool is_elr_complete_;
   Instant elected_at_;
   std::map<std::pair<NodeId, BrokerEpoch>, Instant> delayed_since_;
   std::map<NodeId, Instant> not_ahead_since_;

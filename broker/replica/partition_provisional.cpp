@@ -22,7 +22,7 @@ void Partition::update_provisional() {
   if (known_complete_) {
     comparison_.reset();
   } else if (!comparison_) {
-    comparison_.emplace(log_end_, high_watermark_, now_);
+    comparison_.emplace(log_end_, high_watermark_, durability_ != Durability::page_cache, now_);
   }
 }
 

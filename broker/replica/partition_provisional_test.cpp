@@ -219,5 +219,16 @@ TEST_CASE("with page-cache durability, the last known leader admits no follower 
   }
 }
 
+TEST_CASE("with page-cache durability, an eligible follower that is not ahead does not make a longer log truncate") {
+  RestartedLeader leader(Partition::Durability::page_cache);
+  leader.elect();
+  CHECK(leader.delays(2, 2, 0));
+  SUBCASE("the other follower has more records") {
+    CHECK(leader.fetch(3, 2, 11).transfer_proposed);
+    CHECK(leader.transfers_to(3));
+  }
+  SUBCASE("the other follower has the same records") { CHECK(leader.fetch(3, 2, 10).serve()); }
+}
+
 }  // namespace
 }  // namespace ordeal::replica
