@@ -27,6 +27,7 @@ def test_a_late_end_meets_the_next_transaction_of_version_1(tmp_path):
 
 
 @pytest.mark.long
+@pytest.mark.cpus(1.5)
 def test_a_late_end_changes_nothing_with_version_2(tmp_path):
     done = ordeal(tmp_path, *LATE, "--client", "java")
     assert done.returncode == 0, told(done)
