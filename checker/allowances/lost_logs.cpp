@@ -26,6 +26,8 @@ class LostLogs final : public Causes {
   }
 
   Allowance* match(Finding& anomaly) override {
+    if (Allowance* allowance = match_lost_marker(anomaly)) return allowance;
+    if (Allowance* allowance = match_reissued_epoch(anomaly)) return allowance;
     if (anomaly.prop == &kLostWrite) return match_write(anomaly);
     const std::uint64_t origin_ns = origin_of(anomaly);
     Allowance* best = nullptr;
@@ -103,6 +105,44 @@ class LostLogs final : public Causes {
       if (in_suffix && loss.allowance.overlaps(sent_ns, lost.to_ns)) return &loss.allowance;
     }
     return nullptr;
+  }
+
+  // The record may have been aborted when the consumer skipped it. If that marker is lost, the next one commits it.
+  Allowance* match_lost_marker(const Finding& skip) {
+    if (!is_one_of(skip.prop, {&kPollSkip, &kIntPollSkip}) || skip.gain != nullptr) return nullptr;
+    if (journal.txn_of_value(skip.value) == kNone || !journal.read_committed[skip.refs[1].file]) return nullptr;
+    const history::Record& before = index.record(skip.refs[0]);
+    if (before.function == history::Function::read && before.offset == skip.offset)
+      return nullptr;  // a missed truncation
+    return first_since(of_data_[skip.object], skip.to_ns);
+  }
+
+  // A coordinator that has lost its log assigns a producer epoch twice. A partition that has lost nothing then
+  // acknowledges a write as a duplicate of that producer's old batch.
+  Allowance* match_reissued_epoch(const Finding& anomaly) {
+    if (!is_one_of(anomaly.prop, {&kLostWrite, &kInconsistentOffsets}) || anomaly.offset < 0) return nullptr;
+    const std::uint64_t kept = partition_of(anomaly).value_at(anomaly.offset);
+    if (anomaly.prop == &kInconsistentOffsets && kept != anomaly.value && kept != anomaly.other_value) return nullptr;
+    const std::uint64_t dropped = kept == anomaly.value ? anomaly.other_value : anomaly.value;
+    const Session *earlier = session_of(kept), *later = session_of(dropped);
+    if (earlier == nullptr || later == nullptr || earlier->transactional_id != later->transactional_id) return nullptr;
+    const std::uint64_t kept_ns = index.send_of(kept)->invoke_ns;
+    if (journal.txns[journal.txn_of_value(dropped)].begin_ns < kept_ns) return nullptr;
+    return first_since(of_transactions_, kept_ns);
+  }
+
+  [[nodiscard]] const Session* session_of(std::uint64_t value) const {
+    const std::uint32_t txn = journal.txn_of_value(value);
+    if (txn == kNone || journal.txns[txn].session == kNone || index.send_of(value) == nullptr) return nullptr;
+    return &journal.sessions[journal.txns[txn].session];
+  }
+
+  // The first observed loss of committed records that had not ended at that time.
+  static Allowance* first_since(std::vector<LogLoss>& losses, std::uint64_t time_ns) {
+    const auto found = std::ranges::find_if(losses, [&](const LogLoss& loss) {
+      return loss.committed && loss.allowance.observed && time_ns <= loss.allowance.to_ns;
+    });
+    return found == losses.end() ? nullptr : &found->allowance;
   }
 
   // When the earliest operation began that the anomaly involves. Order rests on the state that the previous write left.

@@ -127,6 +127,60 @@ TEST_CASE("a lost log explains only the transactions that depend on it and began
   CHECK(aborted(2, "__transaction_state", "aborted-transaction-read") == "violated");
 }
 
+TEST_CASE("a lost marker explains only an earlier skip of a transactional record by a read_committed consumer") {
+  std::int64_t poll_s = 2;
+  std::string topic = "t", isolation = "read_committed";
+  bool is_transactional = true;
+  const auto skip = [&] {
+    TxnScript script(1, {{"isolation.level", isolation}});
+    script.send(0, 0)
+        .init(2)
+        .begin(0, 2)
+        .put(1, 1, 0, is_transactional ? 0 : history::kNoTxn, 2)
+        .finish(0, false, Type::ok, 2);
+    script.send(2, 3).later(poll_s).poll({{0, 0}, {3, 2}}).audit({{0, 0}, {1, 1}, {3, 2}}, 5);
+    if (is_transactional) script.data(1, 1, 0).marker(true, 4, 0);
+    return ruling(script.judge(losing_topic(topic)), "int-poll-skip");
+  };
+  CHECK(skip() == "power-loss");
+  SUBCASE("the poll must precede the end of the loss") { poll_s = 6; }
+  SUBCASE("the partition must have lost records") { topic = "__transaction_state"; }
+  SUBCASE("the consumer must hide aborted records") { isolation = "read_uncommitted"; }
+  SUBCASE("the record must be transactional") { is_transactional = false; }
+  CHECK(skip() == "violated");
+}
+
+TEST_CASE("a lost marker does not explain why a consumer has missed a truncation") {
+  TxnScript script(1, {{"isolation.level", "read_committed"}, {"check.truncation", "true"}});
+  script.invoke(0).info(0);
+  script.init(2).begin(0, 2).put(1, 0, 0, 0, 2).put(2, 1, 0, 0, 2).finish(0, true, Type::ok, 2);
+  script.recorder().poll_invoke(script.now(), 9);
+  script.recorder().read(script.now(), 9, 0, 0, 0, 1);
+  script.recorder().read(script.now(), 9, 0, 1, 2, 2);
+  script.recorder().poll_done(script.now(), 9, Type::ok, 2);
+  script.Script::audit({{0, 1}, {1, 2}}, 3, true, 0, 0, 2);
+  CHECK(ruling(script.data(0, 1, 0).marker(true, 2, 0).judge(losing_topic("t")), "poll-skip") == "violated");
+}
+
+TEST_CASE("a lost transaction log explains only a write that was taken for an earlier one of the same producer") {
+  std::int64_t first_s = 2;
+  std::string topic = "__transaction_state", second_id = "w";
+  std::uint64_t kept = 0;
+  const auto rulings = [&] {
+    TxnScript script(1);
+    script.later(first_s).init(1).begin(0).put(0, 0, 0, 0).finish(0);
+    script.later(5).init(2, second_id).begin(0, 2).put(1, 0, 0, 0, 2).finish(0, true, Type::ok, 2);
+    const Verdict verdict = script.audit({{0, kept}}, 2).data(0, 0, 0).marker(true, 1, 0).judge(losing_topic(topic));
+    return ruling(verdict, "lost-write") + " " + ruling(verdict, "inconsistent-offsets");
+  };
+  CHECK(rulings() == "power-loss power-loss");
+  SUBCASE("the earlier write must precede the end of the loss") { first_s = 6; }
+  SUBCASE("the transaction log must have lost records") { topic = "__consumer_offsets"; }
+  SUBCASE("the transactional id must be the same") { second_id = "x"; }
+  SUBCASE("the earlier write must remain") { kept = 1; }
+  CHECK(rulings() == "violated violated");
+}
+
 TEST_CASE("a lost log explains only earlier commits of the groups") {
   const auto forgotten = [](std::int64_t at_s, const char* topic) {
     TxnScript script(1);
