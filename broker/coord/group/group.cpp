@@ -54,16 +54,13 @@ bool Group::blank() const {
          !consumer.exists() && generation == 0 && watch.deadlines.empty();  // else its records are under way
 }
 
-std::set<PartitionId> Group::partitions_with_offsets(const std::string& topic) const {
-  std::set<PartitionId> partitions;
-  const auto collect = [&](const auto& by_partition) {
-    for (auto at = by_partition.lower_bound({topic, 0}); at != by_partition.end() && at->first.topic == topic; ++at) {
-      partitions.insert(at->first.partition);
-    }
-  };
-  collect(offsets);
-  collect(staged);
-  return partitions;
+std::map<PartitionId, std::set<Uuid>> Group::topic_ids_of_offsets(const std::string& topic) const {
+  std::map<PartitionId, std::set<Uuid>> ids;
+  for (auto at = offsets.lower_bound({topic, 0}); at != offsets.end() && at->first.topic == topic; ++at)
+    ids[at->first.partition].insert(at->second.topic_id);
+  for (auto at = staged.lower_bound({topic, 0}); at != staged.end() && at->first.topic == topic; ++at)
+    for (const auto& [producer, one] : at->second) ids[at->first.partition].insert(one.value.topic_id);
+  return ids;
 }
 
 void Group::overtake(const TopicPartition& key, std::uint64_t order) {

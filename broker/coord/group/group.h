@@ -106,7 +106,8 @@ struct Group {
   // Neither in the log nor with anybody in it: need not exist.
   bool blank() const;
   bool has_staged(const TopicPartition& key) const { return staged.contains(key); }
-  std::set<PartitionId> partitions_with_offsets(const std::string& topic) const;  // committed or staged
+  // The ids of the topics of that name for which each partition has a committed or staged offset.
+  std::map<PartitionId, std::set<Uuid>> topic_ids_of_offsets(const std::string& topic) const;
   // An offset committed by the record of that order counts: those staged before it never will.
   void overtake(const TopicPartition& key, std::uint64_t order);
 

@@ -50,8 +50,11 @@ void GroupCoordinator::on_image(meta::ImagePtr image) {
     const std::optional<LeaderEpoch> epoch = runtime_->epoch_of(partition);
     for (const std::string& topic : gone) {
       if (!epoch) continue;
-      runtime_->inject(partition, *epoch, [topic](Shard& shard, const Now& now) {
-        return static_cast<GroupShard&>(shard).forget_topic(topic, now);
+      // Commits use the newest image, so they may already be for a new topic with this name.
+      const meta::TopicPtr known = known_image()->topic(topic);
+      const Uuid successor = known ? known->id : Uuid();
+      runtime_->inject(partition, *epoch, [topic, successor](Shard& shard, const Now& now) {
+        return static_cast<GroupShard&>(shard).forget_topic(topic, now, successor);
       });
     }
   }

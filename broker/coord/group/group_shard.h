@@ -92,8 +92,8 @@ class GroupShard final : public Shard {
   wire::OffsetFetchResponse::OffsetFetchResponseGroup fetch(
       const wire::OffsetFetchRequest::OffsetFetchRequestGroup& request, bool require_stable) const;
   Effects delete_offsets(const wire::OffsetDeleteRequest& request, Token token, const Now& now);
-  // The topic is gone, and so are all offsets in it.
-  Effects forget_topic(const std::string& topic, const Now& now);
+  // The topic is gone, and so are its offsets. Those of a `successor` with its name, or of any later one, remain.
+  Effects forget_topic(const std::string& topic, const Now& now, const Uuid& successor = {});
 
   // ---- Questions of tools (shard_admin.cpp)
   wire::DescribeGroupsResponse::DescribedGroup describe(const std::string& group_id) const;
@@ -230,7 +230,7 @@ class GroupShard final : public Shard {
   bool loaded_ = false;
   Instant next_expiry_ = kForever;
   std::string expire_after_;           // the group that the sweep under way has come to
-  std::set<std::string> gone_topics_;  // whose offsets the log has yet to forget
+  std::map<std::string, std::set<Uuid>> gone_topics_;  // the ids whose offsets the log has yet to forget, by name
   Instant forget_from_ = Instant::min();
   std::size_t tombstones_max_ = 1000;  // in one event: a sweep over many groups goes on with the next one
   std::uint64_t offsets_replayed_ = 0;

@@ -260,6 +260,33 @@ TEST_CASE("offsets of a deleted topic do not pass to one that has its name, whoe
   CHECK(other.shard.fetch(request, false).topics.at(0).partitions.at(0).committed_offset == kNoOffset);
 }
 
+TEST_CASE("the deletion of a topic leaves the offsets of a new topic with its name") {
+  GroupWorld world;
+  const Uuid old_id{{1}}, new_id{{2}};
+  const auto commit = [&](const Uuid& topic_id, PartitionId partition) {
+    wire::OffsetCommitRequest request;
+    request.group_id = "g";
+    request.topics.push_back({"t", topic_id, {{partition, 7, -1, ""}}});
+    world.perform(world.shard.commit(request, world.next_token++, world.now, 9));
+  };
+  commit(old_id, 0);
+  commit({}, 1);
+  SUBCASE("the shard learns of the deletion after the commit") {
+    commit(new_id, 2);
+    world.perform(world.shard.forget_topic("t", world.now, new_id));
+  }
+  SUBCASE("the commit precedes a retry of the tombstones") {
+    world.log_refuses = true;
+    world.perform(world.shard.forget_topic("t", world.now));
+    world.log_refuses = false;
+    commit(new_id, 2);
+  }
+  world.pass(5s);
+  CHECK(world.committed("t", 0) == kNoOffset);
+  CHECK(world.committed("t", 1) == kNoOffset);
+  CHECK(world.committed("t", 2) == 7);
+}
+
 TEST_CASE("OffsetDelete: not under the feet of a reader") {
   GroupWorld world;
   const std::string id = world.stable(1)[0];

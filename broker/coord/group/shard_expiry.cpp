@@ -65,9 +65,12 @@ void GroupShard::expire_offsets(Effects& out, const Now& now) {
   next_expiry_ = now.now + config_.offsets_retention_check_interval;
 }
 
-Effects GroupShard::forget_topic(const std::string& topic, const Now&) {
+Effects GroupShard::forget_topic(const std::string& topic, const Now&, const Uuid& successor) {
   Effects out;
-  gone_topics_.insert(topic);
+  std::set<Uuid>& gone = gone_topics_[topic];
+  for (const auto& [id, group] : groups_)
+    for (const auto& [partition, topic_ids] : group.topic_ids_of_offsets(topic)) gone.insert(topic_ids.begin(), topic_ids.end());
+  if (!successor.is_zero()) gone.erase(successor);
   forget_topics(out);
   return out;
 }
@@ -75,14 +78,16 @@ Effects GroupShard::forget_topic(const std::string& topic, const Now&) {
 void GroupShard::forget_topics(Effects& out) {
   for (auto topic = gone_topics_.begin(); topic != gone_topics_.end();) {
     const std::size_t before = out.batch.records.size();
+    const auto& [name, gone] = *topic;
     for (const auto& [id, group] : groups_) {
-      for (const PartitionId partition : group.partitions_with_offsets(*topic)) {
+      for (const auto& [partition, topic_ids] : group.topic_ids_of_offsets(name)) {
+        if (!std::ranges::includes(gone, topic_ids)) continue;
         if (out.batch.records.size() >= tombstones_max_) return;
         ORDEAL_MARK("group.offset_of_deleted_topic");
-        out.batch.records.push_back(offset_tombstone({id, *topic, partition}));
+        out.batch.records.push_back(offset_tombstone({id, name, partition}));
       }
     }
-    shares_.forget_topic(out.batch, *topic, tombstones_max_);
+    shares_.forget_topic(out.batch, name, tombstones_max_);
     if (out.batch.records.size() >= tombstones_max_) return;
     // Those with offsets left are looked at once more: the log may refuse the tombstones.
     topic = out.batch.records.size() == before ? gone_topics_.erase(topic) : std::next(topic);
