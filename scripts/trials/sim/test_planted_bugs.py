@@ -89,7 +89,7 @@ PLANTS = {
     "IntactLog": plant("log/recovery_corruption.cpp", "end < hints_.committed", "end <= hints_.committed"),
     "Membership: invalid pattern": plant("coord/group/shard_consumer.cpp", "known->pattern != member.pattern", "false"),
     "DeletedTopicGone": plant("coord/group/shard_offsets.cpp", "value.topic_id != topic_id", "false")
-    + plant("coord/group/shard_expiry.cpp", "gone_topics_.insert(topic);"),
+    + plant("coord/group/shard_expiry.cpp", "gone.insert(topic_ids.begin(), topic_ids.end());"),
     "LogContent": plant("replica/manager_records.cpp", "offset > high_watermark", "offset >= high_watermark"),
     "LogLookups": plant("log/lookup.cpp", "record.timestamp >= wanted", "record.timestamp > wanted"),
     "DerivedState": plant("log/truncate.cpp", "log_end_ == old_end", "true"),
