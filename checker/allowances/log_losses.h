@@ -9,8 +9,9 @@
 namespace ordeal::checker {
 
 struct LogLoss {
-  Allowance allowance;    // its times are those of the event
-  bool committed = true;  // it reaches below the high watermark
+  Allowance allowance;         // its times are those of the event
+  bool committed = true;       // it reaches below the high watermark
+  std::uint64_t began_ns = 0;  // the beginning of the event, once the allowance has been extended to earlier writes
 };
 
 // Observed events come first, in the order of their beginning.

@@ -26,18 +26,34 @@ class LostLogs final : public Causes {
   }
 
   Allowance* match(Finding& anomaly) override {
-    if (Allowance* allowance = match_lost_marker(anomaly)) return allowance;
-    if (Allowance* allowance = match_reissued_epoch(anomaly)) return allowance;
-    if (anomaly.prop == &kLostWrite) return match_write(anomaly);
-    const std::uint64_t origin_ns = origin_of(anomaly);
     Allowance* best = nullptr;
+    // Takes the first observed loss that explains the anomaly, or else the first that may have happened.
+    const auto choose = [&](std::vector<LogLoss>& losses, const auto& explains) {
+      for (LogLoss& loss : losses)
+        if ((best == nullptr || (loss.allowance.observed && !best->observed)) && explains(loss)) best = &loss.allowance;
+    };
+    if (may_follow_lost_marker(anomaly))
+      choose(of_data_[anomaly.object],
+             [&](const LogLoss& loss) { return loss.committed && anomaly.to_ns <= loss.allowance.to_ns; });
+    // A coordinator that has lost its log assigns a producer epoch twice, once before the loss and once after it.
+    if (const std::optional<Deduplication> writes = deduplication(anomaly))
+      choose(of_transactions_, [&](const LogLoss& loss) {
+        return loss.committed && writes->kept->invoke_ns <= loss.allowance.to_ns &&
+               loss.began_ns <= writes->dropped->end_ns;
+      });
+    if (anomaly.prop == &kLostWrite) {
+      choose(of_data_[anomaly.object], [&](const LogLoss& loss) {
+        return (anomaly.offset < 0 || loss.allowance.covers(anomaly.offset)) &&
+               loss.allowance.overlaps(anomaly.from_ns, anomaly.to_ns);
+      });
+      return best;
+    }
+    const std::uint64_t origin_ns = origin_of(anomaly);
     const auto consider = [&](std::vector<LogLoss>& losses, std::int64_t offset = -1) {
-      for (LogLoss& loss : losses) {
-        if (best != nullptr && best->observed) return;
-        if (!loss.committed || (anomaly.prop == &kUnsafeMove && loss.allowance.kind != &kDiskCorruption)) continue;
-        if (origin_ns <= loss.allowance.to_ns || (offset >= 0 && offset <= highest_offset(anomaly.object, loss)))
-          best = &loss.allowance;
-      }
+      choose(losses, [&](const LogLoss& loss) {
+        if (!loss.committed || (anomaly.prop == &kUnsafeMove && loss.allowance.kind != &kDiskCorruption)) return false;
+        return origin_ns <= loss.allowance.to_ns || (offset >= 0 && offset <= highest_offset(anomaly.object, loss));
+      });
     };
     if (depends_on_own_log(anomaly)) consider(of_data_[anomaly.object], remembered_offset(anomaly));
     if (anomaly.prop->needs == &Journal::has_pipeline || anomaly.prop == &kTornTransaction)
@@ -58,12 +74,16 @@ class LostLogs final : public Causes {
   [[nodiscard]] bool exposes_writes(std::uint16_t object) const override { return !of_data_[object].empty(); }
 
  private:
+  struct Deduplication {
+    const Send *kept, *dropped;
+  };
+
   // If no trace names the topic, one partition with unknown replicas stands for all.
   void add_topic(const std::string& topic, std::vector<TopicPartition> partitions, std::vector<LogLoss>& out) const {
     if (partitions.empty()) partitions.push_back({topic, 0});
     for (const TopicPartition& partition : partitions)
       for (LogLoss& loss : log_losses(partition, settings, evidence, index.t0_ns)) {
-        loss.allowance.from_ns = 0;
+        loss.began_ns = std::exchange(loss.allowance.from_ns, 0);
         out.push_back(std::move(loss));
       }
   }
@@ -91,58 +111,33 @@ class LostLogs final : public Causes {
     }
   }
 
-  Allowance* match_write(const Finding& lost) {
-    std::uint64_t sent_ns = lost.from_ns;
-    // With a producer epoch that was assigned twice, the write can be acknowledged as a duplicate of an old batch.
-    if (!of_transactions_.empty() && journal.txn_of_value(lost.value) != kNone) {
-      const history::AuditBatch* batch = batch_at(partition_of(lost), lost.offset);
-      const Send* there = index.send_of(partition_of(lost).value_at(lost.offset));
-      if (batch != nullptr && there != nullptr && is_transactional(*batch))
-        sent_ns = std::min(sent_ns, there->invoke_ns);
-    }
-    for (LogLoss& loss : of_data_[lost.object]) {
-      const bool in_suffix = lost.offset < 0 || sent_ns < lost.from_ns || loss.allowance.covers(lost.offset);
-      if (in_suffix && loss.allowance.overlaps(sent_ns, lost.to_ns)) return &loss.allowance;
-    }
-    return nullptr;
-  }
-
   // The record may have been aborted when the consumer skipped it. If that marker is lost, the next one commits it.
-  Allowance* match_lost_marker(const Finding& skip) {
-    if (!is_one_of(skip.prop, {&kPollSkip, &kIntPollSkip}) || skip.gain != nullptr) return nullptr;
-    if (journal.txn_of_value(skip.value) == kNone || !journal.read_committed[skip.refs[1].file]) return nullptr;
+  [[nodiscard]] bool may_follow_lost_marker(const Finding& skip) const {
+    if (!is_one_of(skip.prop, {&kPollSkip, &kIntPollSkip}) || skip.gain != nullptr) return false;
+    if (journal.txn_of_value(skip.value) == kNone || !journal.read_committed[skip.refs[1].file]) return false;
     const history::Record& before = index.record(skip.refs[0]);
-    if (before.function == history::Function::read && before.offset == skip.offset)
-      return nullptr;  // a missed truncation
-    return first_since(of_data_[skip.object], skip.to_ns);
+    const bool missed_truncation = before.function == history::Function::read && before.offset == skip.offset;
+    return !missed_truncation;
   }
 
-  // A coordinator that has lost its log assigns a producer epoch twice. A partition that has lost nothing then
-  // acknowledges a write as a duplicate of that producer's old batch.
-  Allowance* match_reissued_epoch(const Finding& anomaly) {
-    if (!is_one_of(anomaly.prop, {&kLostWrite, &kInconsistentOffsets}) || anomaly.offset < 0) return nullptr;
+  // A write that was acknowledged at the offset of one from an earlier transaction of the same transactional id.
+  [[nodiscard]] std::optional<Deduplication> deduplication(const Finding& anomaly) const {
+    if (!is_one_of(anomaly.prop, {&kLostWrite, &kInconsistentOffsets}) || anomaly.offset < 0) return std::nullopt;
     const std::uint64_t kept = partition_of(anomaly).value_at(anomaly.offset);
-    if (anomaly.prop == &kInconsistentOffsets && kept != anomaly.value && kept != anomaly.other_value) return nullptr;
+    if (anomaly.prop == &kInconsistentOffsets && kept != anomaly.value && kept != anomaly.other_value)
+      return std::nullopt;
     const std::uint64_t dropped = kept == anomaly.value ? anomaly.other_value : anomaly.value;
-    const Session *earlier = session_of(kept), *later = session_of(dropped);
-    if (earlier == nullptr || later == nullptr || earlier->transactional_id != later->transactional_id) return nullptr;
-    const std::uint64_t kept_ns = index.send_of(kept)->invoke_ns;
-    if (journal.txns[journal.txn_of_value(dropped)].begin_ns < kept_ns) return nullptr;
-    return first_since(of_transactions_, kept_ns);
+    const Deduplication writes{index.send_of(kept), index.send_of(dropped)};
+    const std::uint32_t earlier = journal.txn_of_value(kept), later = journal.txn_of_value(dropped);
+    if (writes.kept == nullptr || writes.dropped == nullptr || earlier == kNone || later == kNone) return std::nullopt;
+    if (writes.dropped->offset != anomaly.offset || transactional_id(earlier) != transactional_id(later) ||
+        journal.txns[later].begin_ns < writes.kept->invoke_ns)
+      return std::nullopt;
+    return writes;
   }
 
-  [[nodiscard]] const Session* session_of(std::uint64_t value) const {
-    const std::uint32_t txn = journal.txn_of_value(value);
-    if (txn == kNone || journal.txns[txn].session == kNone || index.send_of(value) == nullptr) return nullptr;
-    return &journal.sessions[journal.txns[txn].session];
-  }
-
-  // The first observed loss of committed records that had not ended at that time.
-  static Allowance* first_since(std::vector<LogLoss>& losses, std::uint64_t time_ns) {
-    const auto found = std::ranges::find_if(losses, [&](const LogLoss& loss) {
-      return loss.committed && loss.allowance.observed && time_ns <= loss.allowance.to_ns;
-    });
-    return found == losses.end() ? nullptr : &found->allowance;
+  [[nodiscard]] const std::string& transactional_id(std::uint32_t txn) const {
+    return journal.sessions[journal.txns[txn].session].transactional_id;
   }
 
   // When the earliest operation began that the anomaly involves. Order rests on the state that the previous write left.

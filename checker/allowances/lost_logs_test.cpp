@@ -129,7 +129,8 @@ TEST_CASE("a lost log explains only the transactions that depend on it and began
 
 TEST_CASE("a lost marker explains only an earlier skip of a transactional record by a read_committed consumer") {
   std::int64_t poll_s = 2;
-  std::string topic = "t", isolation = "read_committed";
+  std::string isolation = "read_committed", expected = "violated";
+  Context context = losing_topic("t");
   bool is_transactional = true;
   const auto skip = [&] {
     TxnScript script(1, {{"isolation.level", isolation}});
@@ -140,14 +141,18 @@ TEST_CASE("a lost marker explains only an earlier skip of a transactional record
         .finish(0, false, Type::ok, 2);
     script.send(2, 3).later(poll_s).poll({{0, 0}, {3, 2}}).audit({{0, 0}, {1, 1}, {3, 2}}, 5);
     if (is_transactional) script.data(1, 1, 0).marker(true, 4, 0);
-    return ruling(script.judge(losing_topic(topic)), "int-poll-skip");
+    return ruling(script.judge(context), "int-poll-skip");
   };
   CHECK(skip() == "power-loss");
   SUBCASE("the poll must precede the end of the loss") { poll_s = 6; }
-  SUBCASE("the partition must have lost records") { topic = "__transaction_state"; }
+  SUBCASE("the partition must have lost records") { context = losing_topic("__transaction_state"); }
   SUBCASE("the consumer must hide aborted records") { isolation = "read_uncommitted"; }
   SUBCASE("the record must be transactional") { is_transactional = false; }
-  CHECK(skip() == "violated");
+  SUBCASE("the loss must have been observed") {
+    context.traces.clear();
+    expected = "unknown";
+  }
+  CHECK(skip() == expected);
 }
 
 TEST_CASE("a lost marker does not explain why a consumer has missed a truncation") {
@@ -163,22 +168,35 @@ TEST_CASE("a lost marker does not explain why a consumer has missed a truncation
 }
 
 TEST_CASE("a lost transaction log explains only a write that was taken for an earlier one of the same producer") {
-  std::int64_t first_s = 2;
-  std::string topic = "__transaction_state", second_id = "w";
+  std::int64_t first_s = 2, pause_s = 5;
+  std::int64_t first_txn = 0, second_txn = 0;
+  std::string second_id = "w", expected = "violated violated";
   std::uint64_t kept = 0;
+  Context context = losing_topic("__transaction_state");
   const auto rulings = [&] {
     TxnScript script(1);
-    script.later(first_s).init(1).begin(0).put(0, 0, 0, 0).finish(0);
-    script.later(5).init(2, second_id).begin(0, 2).put(1, 0, 0, 0, 2).finish(0, true, Type::ok, 2);
-    const Verdict verdict = script.audit({{0, kept}}, 2).data(0, 0, 0).marker(true, 1, 0).judge(losing_topic(topic));
+    script.later(first_s).init(1).begin(0).put(0, 0, 0, first_txn).finish(0);
+    script.later(pause_s).init(2, second_id).begin(0, 2).put(1, 0, 0, second_txn, 2).finish(0, true, Type::ok, 2);
+    const Verdict verdict = script.audit({{0, kept}}, 2).data(0, 0, 0).marker(true, 1, 0).judge(context);
     return ruling(verdict, "lost-write") + " " + ruling(verdict, "inconsistent-offsets");
   };
   CHECK(rulings() == "power-loss power-loss");
   SUBCASE("the earlier write must precede the end of the loss") { first_s = 6; }
-  SUBCASE("the transaction log must have lost records") { topic = "__consumer_offsets"; }
+  SUBCASE("the later write must follow the beginning of the loss") { pause_s = 0; }
+  SUBCASE("the transaction log must have lost records") { context = losing_topic("__consumer_offsets"); }
+  SUBCASE("a loss in the partition explains the offset, but not the later write") {
+    context = losing_topic("t");
+    expected = "violated power-loss";
+  }
   SUBCASE("the transactional id must be the same") { second_id = "x"; }
+  SUBCASE("the earlier write must be transactional") { first_txn = history::kNoTxn; }
+  SUBCASE("the later write must be transactional") { second_txn = history::kNoTxn; }
   SUBCASE("the earlier write must remain") { kept = 1; }
-  CHECK(rulings() == "violated violated");
+  SUBCASE("the loss must have been observed") {
+    context.traces.pop_back();
+    expected = "unknown unknown";
+  }
+  CHECK(rulings() == expected);
 }
 
 TEST_CASE("a lost log explains only earlier commits of the groups") {

@@ -74,27 +74,6 @@ TEST_CASE("lost-write: a power failure of all replicas does not explain the loss
   const Verdict verdict = with_log({{0, 0}});
   expect_violated(verdict, {"lost-write"});
   CHECK(verdict.find("lost-write")->violated == 1);
-
-  // The exception is a transactional write that was acknowledged as a duplicate of a transactional batch from before
-  // the failure, if a transaction coordinator lost power too.
-  const auto acknowledged_at = [&](Offset offset, history::Transactional stored, std::int64_t txn = 0) {
-    Script script;
-    script.send(0, 0).later(5).send(1, 1);
-    script.recorder().txn_init_invoke(script.now(), 2, "w");
-    script.recorder().txn_init_ok(script.now(), 2);
-    script.recorder().txn_begin(script.now(), 2, 0);
-    script.recorder().send_invoke(script.now(), 2, 0, 2, txn);
-    script.ok(2, offset, 0, 2).audit({{0, 0}, {1, 1}}, 2);
-    for (const Offset at : {0, 1})
-      script.recorder().audit_batch({0, at, at, 1, 7 + at, 0, 0, 1, history::ControlType::data, true, stored});
-    return script.judge(context).find("lost-write")->status;
-  };
-  CHECK(acknowledged_at(0, history::Transactional::yes) == Standing::allowed);
-  CHECK(acknowledged_at(0, history::Transactional::yes, history::kNoTxn) == Standing::violated);
-  CHECK(acknowledged_at(0, history::Transactional::no) == Standing::violated);
-  CHECK(acknowledged_at(1, history::Transactional::yes) == Standing::violated);
-  context.traces.push_back(leader(1, 4, 1, "4", "__transaction_state"));
-  CHECK(acknowledged_at(0, history::Transactional::yes) == Standing::violated);
 }
 
 TEST_CASE("lost-write: acknowledged beyond the proven end") {
