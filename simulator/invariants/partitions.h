@@ -95,6 +95,7 @@ class PartitionInvariants {
 
   void extend_truth(PartitionView& view, const TopicPartition& at, NodeId node, Offset hw);
   void restart_truth(PartitionView& view, NodeId node, const TopicPartition& at);
+  void note_survivors(const PartitionView& view, const TopicPartition& at);
   Agreement compare(PartitionView& view, const TopicPartition& at, NodeId node);
   bool forgiven(const PartitionView& view) const;
   bool may_lead_incomplete(const PartitionView& view, NodeId node, const std::set<NodeId>& isr) const;

@@ -68,10 +68,18 @@ void PartitionInvariants::restart_truth(PartitionView& view, NodeId node, const 
     view.truth.resize(common);
     for (auto& [id, agrees] : view.agrees) agrees = std::min(agrees, common);
     transactions_.restarted(at, view.truth, lost_in);
+    for (const auto& [name, other] : partitions_)
+      if (name == at || at.topic == "__transaction_state") note_survivors(other, name);
     for (auto& [id, other] : nodes_)  // a former leader may truncate the lost records much later
       other.own_high_watermark[at] = std::min(other.own_high_watermark[at], view.truth_end());
   }
   view.high_watermark = std::min(view.high_watermark, model == nullptr ? 0 : model->end());
+}
+
+void PartitionInvariants::note_survivors(const PartitionView& view, const TopicPartition& at) {
+  for (const auto& [node, model] : models_.of(at))
+    for (std::size_t i = model->find(view.truth_end()); i < model->size(); ++i)
+      transactions_.survived_loss(at, model->batch(i));
 }
 
 // Committed is what a leader announces below its HW, as long as it holds everything committed before.

@@ -55,7 +55,7 @@ void TransactionInvariants::follow(const TopicPartition& at, const BatchId& batc
   if (!producer.open || (producer.end_lost && producer.open_epoch != batch.producer_epoch)) {
     if (!producer.open) producer.open = batch.base_offset;
     producer.open_epoch = batch.producer_epoch;
-    producer.end_lost = false;
+    producer.end_lost = survivors_.contains({at, batch.leader_epoch, batch.base_offset});
   } else if (producer.open_epoch != batch.producer_epoch) {
     told("MarkerMatch", fmt::format("{} of epoch {} while the transaction of epoch {} from offset {} is open",
                                     batch.to_string(), batch.producer_epoch, producer.open_epoch, *producer.open));

@@ -10,6 +10,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "simulator/invariants/breach.h"
@@ -27,6 +28,10 @@ class TransactionInvariants {
   void committed(const TopicPartition& at, const BatchId& batch, Offset known_from = 0);
   // Committed batches were lost, the last of which had the leader epoch `lost_in`.
   void restarted(const TopicPartition& at, const std::vector<BatchId>& left, LeaderEpoch lost_in = kNoEpoch);
+  // A replica had this uncommitted batch at such a loss. If it is committed later, its marker may never follow.
+  void survived_loss(const TopicPartition& at, const BatchId& batch) {
+    survivors_.emplace(at, batch.leader_epoch, batch.base_offset);
+  }
   // An unclean election chose its leader, which then aborts what it finds open: no coordinator has decided that.
   void recovering(const TopicPartition& at, LeaderEpoch epoch) { recovering_.emplace(at, epoch); }
 
@@ -68,6 +73,7 @@ class TransactionInvariants {
   std::set<LeaderEpoch> decisions_lost_in_;
   std::map<std::pair<ProducerId, ProducerEpoch>, Outcome> outcomes_;
   std::set<std::pair<TopicPartition, LeaderEpoch>> recovering_;
+  std::set<std::tuple<TopicPartition, LeaderEpoch, Offset>> survivors_;
 };
 
 }  // namespace ordeal::sim

@@ -107,6 +107,17 @@ TEST_CASE("who lost committed records may have lost a marker with them, and the 
   CHECK(log.broken() == "MarkerMatch");
 }
 
+TEST_CASE("a transaction may lack its marker only if its batch was written before the loss") {
+  Log log;
+  BatchId survivor;
+  survivor.base_offset = 0;
+  log.transactions.survived_loss(kAt, survivor);
+  for (const ProducerEpoch epoch : {0, 1}) log.data(epoch);
+  CHECK(log.broken().empty());
+  log.data(2);
+  CHECK(log.broken() == "MarkerMatch");
+}
+
 TEST_CASE("only a later coordinator may contradict a marker, and only one from the epoch whose decisions were lost") {
   const auto broken = [](std::int32_t first, std::int32_t second) {
     Log log;
