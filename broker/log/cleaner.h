@@ -5,7 +5,8 @@
 // (complete_cleaning). The log goes on meanwhile; what was truncated or deleted under the pass makes it void.
 //
 // Invariants
-//   - Only what is flushed, stable and below the high watermark is cleaned, never the active segment.
+//   - Only what is flushed, stable and below the high watermark is cleaned, never the active segment. The caller
+//     flushes the markers that made it stable before the pass runs.
 //   - A pass begins at the start of the log, so that it meets whole transactions (C13).
 //   - Offsets stay. The last batch of a group of segments stays too, empty if need be: its successor ends where they
 //   did.

@@ -16,13 +16,18 @@ std::optional<std::int32_t> Replica::cleaning_due() const {
 env::Task<bool> Replica::clean() {
   if (busy_ || retired_ || cleaning_ || log_->failed()) co_return false;
   const WallMs now = context_.env.scheduler.wall_ms();
-  cleaning_ = std::make_shared<log::CleanTicket>(log_->prepare_cleaning(now, partition_.high_watermark()));
+  const Offset committed = partition_.high_watermark();
+  cleaning_ = std::make_shared<log::CleanTicket>(log_->prepare_cleaning(now, committed));
   const std::shared_ptr<log::CleanTicket> ticket = cleaning_;
   const Instant recently = context_.env.scheduler.now() - context_.options.replica_lag_time_max;
   for (const auto& [id, follower] : partition_.progress())
     if (follower.may_join && follower.last_fetch >= recently) ticket->spare_reader(follower.position);
   bool progress = false;
   if (!ticket->empty()) {
+    // The pass relies on markers in the active segment. If a power failure lost one, its transaction could still be
+    // aborted after it had replaced older records.
+    if (ends_.flushed < committed) co_await wait_flushed();
+    if (ends_.flushed < committed) ticket->stop();
     std::function<Status()> work = [ticket] { return ticket->run(); };
     const Status ran = co_await env::blocking(context_.env.scheduler, std::move(work));
     (void)ran;  // the ticket remembers it

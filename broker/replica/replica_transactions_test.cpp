@@ -179,6 +179,31 @@ TEST_CASE("every replica compacts its own log, and one that was away catches up 
   for (const NodeId id : {1, 2, 3}) CHECK(kept(id) == newest);
 }
 
+TEST_CASE("a transaction replaces no record before its marker is on disk") {
+  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+    CAPTURE(seed);
+    Cluster c({.seed = seed, .nodes = 1, .fsync = false, .flush_checkpoint = 600s});
+    c.start_all();
+    c.controller.create_topic("t", {1}, 1, c.world.now(), {{"cleanup.policy", "compact"}, {"segment.bytes", "1000"}});
+    REQUIRE(c.run_until([&] { return c.settled(); }));
+    const auto put = [&](wire::BatchBuilder builder, std::string_view key, const std::string& value) {
+      builder.append(c.world.env(1).scheduler.wall_ms(), as_bytes(key), as_bytes(value));
+      REQUIRE(append(c, 1, builder.build(), AppendOrigin::client).error == ErrorCode::none);
+    };
+    put(wire::BatchBuilder(), "account", "old");
+    put(wire::BatchBuilder({.producer_id = 7, .producer_epoch = 0, .base_sequence = 0, .transactional = true}),
+        "account", "new");
+    put(wire::BatchBuilder(), "opens the next segment", std::string(780, 'x'));
+    c.run_for(16s);  // the sealed segment is flushed, and the open transaction delays its compaction
+    REQUIRE(mark(c, 1, 7, wire::ControlType::commit).error == ErrorCode::none);
+    REQUIRE(c.run_until([&] { return std::ranges::count(c.values(1), "old") == 0; }));
+    c.power_cut(1);
+    c.start(1);
+    REQUIRE(c.run_until([&] { return c.ready(1); }));
+    CHECK(c.status(1).log_end == 4);  // without the marker, an abort would leave the key with no value
+  }
+}
+
 TEST_CASE("records are deleted on every live replica before the answer comes") {
   Cluster c({.seed = 53});
   c.start_all();
