@@ -45,14 +45,13 @@ void GroupCoordinator::on_image(meta::ImagePtr image) {
   catalog_.follow(image);
   catalog_.reread_settings();
   runtime_->on_image(std::move(image));
-  if (gone.empty()) return;
-  for (const PartitionId partition : runtime_->active()) {
-    const std::optional<LeaderEpoch> epoch = runtime_->epoch_of(partition);
-    for (const std::string& topic : gone) {
+  for (const std::string& topic : gone) {
+    // Commits use the newest image, so they may already be for a new topic with this name.
+    const meta::TopicPtr known = known_image()->topic(topic);
+    const Uuid successor = known ? known->id : Uuid();
+    for (const PartitionId partition : runtime_->active()) {
+      const std::optional<LeaderEpoch> epoch = runtime_->epoch_of(partition);
       if (!epoch) continue;
-      // Commits use the newest image, so they may already be for a new topic with this name.
-      const meta::TopicPtr known = known_image()->topic(topic);
-      const Uuid successor = known ? known->id : Uuid();
       runtime_->inject(partition, *epoch, [topic, successor](Shard& shard, const Now& now) {
         return static_cast<GroupShard&>(shard).forget_topic(topic, now, successor);
       });
