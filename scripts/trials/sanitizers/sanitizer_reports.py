@@ -5,8 +5,8 @@ import re
 
 REPORT = re.compile(r"(WARNING|ERROR|FATAL): \w+Sanitizer|Sanitizer(: CHECK failed| has encountered a fatal error)|runtime error:")
 ACCESS = re.compile(r"^  (?:Previous )?(?:atomic )?(?:read|write) of size .*\n((?:    #.*\n)+)", re.MULTILINE | re.IGNORECASE)
-# TSan's interceptors, and code in the headers of libraries, of which RocksDB may call the program's own instances.
-ON_BEHALF_OF_THE_CALLER = re.compile(r"#0 .* <null> \(|/include/")
+# TSan's interceptors, and code in the headers of RocksDB and libstdc++, of which RocksDB may call the program's own instances.
+ON_BEHALF_OF_THE_CALLER = re.compile(r"#0 .* <null> \(|/include/(c\+\+|rocksdb)/|/libstdc\+\+-v3/include/")
 # TSan would change the exit code even after a report that does not count. It reads the options of UBSan last.
 ENVIRONMENT = {"asan": {}, "tsan": {"UBSAN_OPTIONS": "exitcode=0"}}
 
