@@ -4,7 +4,7 @@ import administration
 import pytest
 from harness import events, ordeal, told
 
-pytestmark = [pytest.mark.long, pytest.mark.cpus(0.5)]
+pytestmark = [pytest.mark.long, pytest.mark.cpus(1.4)]  # four brokers at the full rate
 
 
 def test_voters_partitions_and_brokers_change_under_load(tmp_path):

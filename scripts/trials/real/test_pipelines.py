@@ -50,6 +50,7 @@ def test_the_native_client_drives_every_workload(tmp_path, workload):
     assert row(verdict(tmp_path), "committed-offset-regression")["status"] == "held"
 
 
+@pytest.mark.cpus(1.5)  # on a busy machine, a pause finds members inside their commits, which are then not stale
 @pytest.mark.parametrize(("client", "protocol"), [("librdkafka", "consumer"), *(pytest.param(*one, marks=pytest.mark.long) for one in (
     ("java", "consumer"), ("python", "consumer"), ("native", "mixed")))])
 def test_members_of_the_consumer_protocol_are_judged_while_their_coordinator_dies(tmp_path, client, protocol):
